@@ -2,14 +2,15 @@ namespace Sched.Store;
 
 /// <summary>
 /// Detects hung calls into FASTER, which blocks forever after a failed write. A background thread counts how many
-/// consecutive polls see the same call in progress. It does not measure elapsed time, so that a suspended and resumed
-/// process is not mistaken for a hang.
+/// consecutive polls see the same call without progress, which is a completed read of that call or a completed write to
+/// the log. It does not measure elapsed time, so that a suspended and resumed process is not mistaken for a hang.
 /// </summary>
 internal sealed class HangDetector : IDisposable
 {
-    private const int PollsUntilHang = 10;
+    public const int PollsUntilHang = 10;
 
     private readonly FaultLatch _faultLatch;
+    private readonly Func<long> _getCompletedWrites;
     private readonly TimeSpan _pollInterval;
     private readonly ManualResetEventSlim _stopSignal = new();
     private readonly Thread _watchdogThread;
@@ -17,9 +18,14 @@ internal sealed class HangDetector : IDisposable
     // Incremented when a call starts and ends, so it is odd during a call. Only the apply thread writes it.
     private long _callStartAndEndCount;
 
-    public HangDetector(FaultLatch faultLatch, TimeSpan callTimeout)
+    // What the last poll saw, and how many polls in a row have seen it during a call.
+    private (long Calls, long Writes) _lastProgress;
+    private int _pollsWithoutProgress;
+
+    public HangDetector(FaultLatch faultLatch, TimeSpan callTimeout, Func<long> getCompletedWrites)
     {
         _faultLatch = faultLatch;
+        _getCompletedWrites = getCompletedWrites;
         _pollInterval = callTimeout / PollsUntilHang;
         _watchdogThread = new Thread(RunWatchdogLoop) { IsBackground = true, Name = "store watch" };
         _watchdogThread.Start();
@@ -30,6 +36,22 @@ internal sealed class HangDetector : IDisposable
     {
         MarkCallStartOrEnd();
         return new MonitoredCall(this);
+    }
+
+    /// <summary>Records that a disk read has completed, as if one call had ended and another had started.</summary>
+    public void ReportCompletedRead() => Volatile.Write(ref _callStartAndEndCount, _callStartAndEndCount + 2);
+
+    /// <summary>Checks for progress once. The background thread calls this.</summary>
+    public void Poll()
+    {
+        var progress = (Calls: Volatile.Read(ref _callStartAndEndCount), Writes: _getCompletedWrites());
+        var isBlocked = progress == _lastProgress && (progress.Calls & 1) == 1;
+        _pollsWithoutProgress = isBlocked ? _pollsWithoutProgress + 1 : 0;
+        _lastProgress = progress;
+        if (_pollsWithoutProgress == PollsUntilHang)
+        {
+            _faultLatch.Trip($"a store operation has been blocked for {_pollInterval * PollsUntilHang}");
+        }
     }
 
     public void Dispose()
@@ -43,18 +65,9 @@ internal sealed class HangDetector : IDisposable
 
     private void RunWatchdogLoop()
     {
-        var last = 0L;
-        var polls = 0;
         while (!_stopSignal.Wait(_pollInterval))
         {
-            var calls = Volatile.Read(ref _callStartAndEndCount);
-            var isSameCall = calls == last && (calls & 1) == 1;
-            polls = isSameCall ? polls + 1 : 0;
-            last = calls;
-            if (polls == PollsUntilHang)
-            {
-                _faultLatch.Trip($"a store operation has been blocked for {_pollInterval * PollsUntilHang}");
-            }
+            Poll();
         }
     }
 

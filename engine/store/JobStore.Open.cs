@@ -51,7 +51,9 @@ public sealed partial class JobStore
 
         var checkpoints =
             new StoreCheckpointer(faster, checkpointManager, latch, directory, options.CheckpointTimeout, checkpoint);
-        var store = new JobStore(latch, new HangDetector(latch, options.CallTimeout), log, faster, checkpoints, pacer);
+        var store = new JobStore(
+            latch, new HangDetector(latch, options.CallTimeout, () => log.CompletedWrites), log, faster, checkpoints,
+            pacer);
         latch.SetFaultCallback(onFault);
         return store;
     }

@@ -43,7 +43,7 @@ public sealed partial class JobStore : IJobStore, IDisposable
         _logDevice = log;
         _faster = faster;
         _checkpointer = checkpoints;
-        _fasterSession = NewFasterSession();
+        _fasterSession = NewFasterSession(faster, detector.ReportCompletedRead);
         _recordReader = new RecordBatchReader(_fasterSession, faster, faultLatch);
         _successReader = new SuccessReader(_recordReader);
         _blockReader = new BlockReader(_recordReader);
@@ -228,8 +228,8 @@ public sealed partial class JobStore : IJobStore, IDisposable
 
     private Session NewFasterSession() => NewFasterSession(_faster);
 
-    private static Session NewFasterSession(Faster faster) =>
-        faster.For(new RecordFunctions()).NewSession<RecordFunctions>();
+    private static Session NewFasterSession(Faster faster, Action? onDiskRead = null) =>
+        faster.For(new RecordFunctions(onDiskRead)).NewSession<RecordFunctions>();
 
     private Span<byte> GetEncodeBuffer(int minLength)
     {

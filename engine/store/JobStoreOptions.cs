@@ -48,7 +48,7 @@ public sealed record JobStoreOptions
     /// <summary>The minimum number of index buckets.</summary>
     public long MinIndexBuckets => ComputeIndexBuckets(Math.Max(0, ExpectedJobs) * IndexEntriesPerJob);
 
-    /// <summary>A FASTER call that takes longer than this is treated as a disk fault. Default: 10 s.</summary>
+    /// <summary>A FASTER call without progress for this long is treated as a disk fault. Default: 10 s.</summary>
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>

@@ -15,8 +15,12 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch, Writ
     private const uint MaxTransferBytes = 4 << 20;
 
     private readonly ReadAheadCache _readAheadCache = new(read => Read(inner, faultLatch, read));
+    private long _completedWrites;
 
     private delegate void Transfer(uint at, uint count, DeviceIOCompletionCallback then);
+
+    /// <summary>The number of writes to the log that have completed.</summary>
+    public long CompletedWrites => Interlocked.Read(ref _completedWrites);
 
     public uint SectorSize => inner.SectorSize;
     public string FileName => inner.FileName;
@@ -47,6 +51,7 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch, Writ
             (error, count, _) =>
             {
                 _readAheadCache.Invalidate(alignedDestinationAddress, numBytesToWrite);
+                Interlocked.Increment(ref _completedWrites);
                 callback(error, count, context);
             },
             context);

@@ -7,7 +7,8 @@ namespace Sched.Store;
 /// FASTER callbacks for copying values. Values are never updated in place: each update appends a new record, so that
 /// concurrent readers never see a torn value.
 /// </summary>
-internal sealed class RecordFunctions : FunctionsBase<RecordKey, SpanByte, Slot, Slot, long>
+/// <param name="onDiskRead">Called on the session's thread for each read that had to wait for the disk.</param>
+internal sealed class RecordFunctions(Action? onDiskRead = null) : FunctionsBase<RecordKey, SpanByte, Slot, Slot, long>
 {
     public override bool SingleReader(
         ref RecordKey key, ref Slot input, ref SpanByte value, ref Slot dst, ref ReadInfo readInfo)
@@ -48,6 +49,7 @@ internal sealed class RecordFunctions : FunctionsBase<RecordKey, SpanByte, Slot,
     public override void ReadCompletionCallback(
         ref RecordKey key, ref Slot input, ref Slot output, long ctx, Status status, RecordMetadata recordMetadata)
     {
+        onDiskRead?.Invoke();
         if (!status.Found)
         {
             output.Clear();
