@@ -121,6 +121,7 @@ internal sealed partial class ClientActor
                 OperationKind.DeleteSchedule => DeleteScheduleAsync(operation.Job),
                 OperationKind.RunSchedule => RunScheduleAsync(operation.Job),
                 OperationKind.Tenant => new ClientActor(_world, _process, $"tenant-{operation.Job}").LiveAsync(),
+                OperationKind.CancelLargeJobs => new ClientActor(_world, _process, "large").CancelLargeJobsAsync(),
                 OperationKind.Pause => PauseAsync(World.Queues[operation.Job % World.Queues.Length]),
                 OperationKind.ChangeKey => ChangeKeyAsync(operation.Job),
                 OperationKind.SubmitDependents => TolerateAsync(() => SubmitDependentsAsync(operation)),
@@ -269,15 +270,7 @@ internal sealed partial class ClientActor
         }
 
         var call = Ask();
-        var result = (await _client.CancelManyAsync([id], isForced))[0];
-        var code = result.Error switch
-        {
-            null => ResultCode.Done,
-            { Reason: ErrorReasons.JobNotFound } => ResultCode.JobNotFound,
-            { Reason: ErrorReasons.AlreadyFinished } => ResultCode.AlreadyFinished,
-            _ => throw result.Error,
-        };
-        _world.Saw(new CancelCompleted(Now, call, NameOf(id), code, (RunState)(result.State ?? 0)));
+        NoteCancel(call, id, (await _client.CancelManyAsync([id], isForced))[0]);
     }
 
     private async Task CancelByUniqueKeyAsync(int version)

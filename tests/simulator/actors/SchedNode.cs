@@ -160,7 +160,9 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
     {
         _world.Commit(index, term, entry);
         var isNew = index > _host.AppliedIndex;
+        _store.Cost.Reset();
         _host.Apply(index, term, entry, context);
+        _store.Cost.Check(index, _host.Read(static engine => engine.FeatureLevel));
         _store.EndEntry();
         if (isNew)
         {

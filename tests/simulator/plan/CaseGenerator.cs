@@ -301,6 +301,7 @@ internal sealed class CaseGenerator(ulong seed)
             .. options.HasSchedules ? DrawScheduleOperations(options) : [],
             .. _bulk.Happens(1, 2) ? DrawBulkOperations(options) : [],
             .. _hasTenants ? DrawTenants(options) : [],
+            .. _hasTenants && !_isSleepy ? DrawLargeJobs(options) : [],
             .. _keys.Happens(1, 2) ? DrawKeyOperations(options) : [],
             .. options.HasSchedules && _calendars.Happens(1, 2) ? DrawCalendarOperations(options) : [],
             .. options.HasKeySettings ? DrawKeyChanges(options) : [],
@@ -361,6 +362,9 @@ internal sealed class CaseGenerator(ulong seed)
             yield return new Operation(at, _tenants.Below(options.Clients) + 1, OperationKind.Tenant, ++number);
         }
     }
+
+    private Operation[] DrawLargeJobs(Options options) =>
+        [new Operation(_tenants.Below(options.SafetyMs / 2), 1, OperationKind.CancelLargeJobs, 0)];
 
     private IEnumerable<Operation> DrawBulkOperations(Options options)
     {

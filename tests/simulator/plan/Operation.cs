@@ -73,6 +73,9 @@ internal enum OperationKind
 
     /// <summary>Submits a chain of dependents in one call. The first job's parents are recent jobs.</summary>
     SubmitDependents,
+
+    /// <summary>Submits more payload than a log entry may read, and cancels the jobs with one request.</summary>
+    CancelLargeJobs,
 }
 
 /// <summary>A planned client operation.</summary>

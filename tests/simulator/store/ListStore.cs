@@ -2,6 +2,7 @@ using Sched.Engine;
 using Sched.Store;
 using Sched.Tests.Checker.Rules;
 using Sched.Tests.Model;
+using Sched.Tests.Simulator.Checks;
 
 namespace Sched.Tests.Simulator.Store;
 
@@ -24,6 +25,8 @@ internal sealed class ListStore : IJobStore
 
     /// <summary>Number of records. The list is append-only, so a checkpoint only needs to store this count.</summary>
     public int Length => _records.Count;
+
+    public EntryCost Cost { get; } = new();
 
     /// <summary>A copy of the store as it was when it had this number of records.</summary>
     public ListStore Copy(int length)
@@ -87,7 +90,11 @@ internal sealed class ListStore : IJobStore
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found) => _tables.ReadNames(keys, found);
 
-    public void ReadJobs(ReadOnlySpan<long> seqs, Span<JobRecord> found) => _tables.ReadJobs(seqs, found);
+    public void ReadJobs(ReadOnlySpan<long> seqs, Span<JobRecord> found)
+    {
+        _tables.ReadJobs(seqs, found);
+        Cost.CountRead(found[..seqs.Length]);
+    }
 
     public void ReadOutcomes(ReadOnlySpan<long> seqs, Span<OutcomeRecord> found) => _tables.ReadOutcomes(seqs, found);
 

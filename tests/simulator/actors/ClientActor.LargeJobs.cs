@@ -1,0 +1,56 @@
+using Sched.Engine;
+using Sched.Sdk;
+using Sched.Tests.Checker.History;
+
+namespace Sched.Tests.Simulator.Actors;
+
+/// <content>Jobs with the largest payload, in a namespace without workers.</content>
+internal sealed partial class ClientActor
+{
+    private const string LargeJobsQueue = "large";
+
+    // More than one log entry may read.
+    private const int LargeJobCount = (Engine.Limits.MaxReadBytesPerEntry / Engine.Limits.MaxPayloadBytes) + 8;
+
+    // The client sends concurrent submits as one request, and the checker expects a request's jobs in one log entry.
+    private const int LargeJobsPerEntry = 3;
+
+    // Submits the jobs, and cancels them with one request.
+    private async Task CancelLargeJobsAsync()
+    {
+        await RetryAsync(() => Queues.PutNamespaceAsync(new() { Name = _client.Namespace }).ResponseAsync);
+        await RetryAsync(() => PutQueueAsync(LargeJobsQueue));
+        string[] ids = [.. Enumerable.Range(0, LargeJobCount).Select(static number => $"large-{number}")];
+        var job = new JobRequest
+        {
+            Type = "simulated",
+            Queue = LargeJobsQueue,
+            Payload = new byte[Engine.Limits.MaxPayloadBytes],
+        };
+        foreach (var group in ids.Where(id => !_world.Jobs.IsAcknowledged(id)).Chunk(LargeJobsPerEntry))
+        {
+            await Task.WhenAll(group.Select(id => RetryAsync(() => SubmitAsync(job with { Id = id }))));
+        }
+
+        await RetryAsync(async () =>
+        {
+            var calls = Array.ConvertAll(ids, _ => Ask());
+            foreach (var (call, id, result) in calls.Zip(ids, await _client.CancelManyAsync(ids)))
+            {
+                NoteCancel(call, id, result);
+            }
+        });
+    }
+
+    private void NoteCancel(long call, string id, CancelResult result)
+    {
+        var code = result.Error switch
+        {
+            null => ResultCode.Done,
+            { Reason: ErrorReasons.JobNotFound } => ResultCode.JobNotFound,
+            { Reason: ErrorReasons.AlreadyFinished } => ResultCode.AlreadyFinished,
+            _ => throw result.Error,
+        };
+        _world.Saw(new CancelCompleted(Now, call, NameOf(id), code, (RunState)(result.State ?? 0)));
+    }
+}
