@@ -207,22 +207,18 @@ public static class Limits
     /// <summary>The maximum size of a job's saved state.</summary>
     public const int MaxSavedStateBytes = 4_096;
 
-    /// <summary>The maximum number of jobs in a cluster that have saved state or children.</summary>
+    /// <summary>
+    /// The maximum number of jobs in a cluster that have saved state or children. One namespace can use half.
+    /// </summary>
     /// <remarks>Saved state is kept in memory, so this is up to 1 GB. A small leader lowers it.</remarks>
     public const int MaxSavedStates = 250_000;
 
-    /// <summary>The maximum number of jobs in a namespace that have saved state or children.</summary>
-    public const int MaxSavedStatesPerNamespace = MaxSavedStates / 2;
-
     /// <summary>
     /// The maximum number of wait references in a cluster. Each wait holds two per job and one per batch, and each
-    /// parent holds one per child.
+    /// parent holds one per child. One namespace can use half.
     /// </summary>
     /// <remarks>A reference is a target or a pin, and uses about 100 bytes. A small leader lowers the limit.</remarks>
     public const int MaxWaitReferences = 10_000_000;
-
-    /// <summary>The maximum number of wait references in a namespace.</summary>
-    public const int MaxWaitReferencesPerNamespace = MaxWaitReferences / 2;
 
     /// <summary>The maximum number of jobs and batches that a dependent or a suspended job waits for.</summary>
     public const int MaxWaitTargets = 100;

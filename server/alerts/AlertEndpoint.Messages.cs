@@ -19,6 +19,9 @@ internal sealed partial class AlertEndpoint
     private const int MaxChannels = 50;
     private const int MaxQueueChannelsPerNamespace = 5;
 
+    // The number of channels up to which a namespace's operator can add one. The rest is left to administrators.
+    private const int MaxChannelsForOperators = 40;
+
     // How long to wait for a test notification. Clients retry after five seconds, so the response must be sent before
     // then.
     private static readonly TimeSpan TestNotificationTimeout = TimeSpan.FromSeconds(4);
@@ -41,12 +44,9 @@ internal sealed partial class AlertEndpoint
             ThrowIf(CheckChannel(Caller.FromContext(context), channel) ?? (FindChannel(channel.Name) is { } former
                 ? CheckChannel(Caller.FromContext(context), former)
                 : null));
-            var others = _channels.AllChannels.Where(other => other.Name != channel.Name).ToArray();
-            ThrowIf(others.Length >= MaxChannels || (channel.ToCase == To.Queue && others.Count(other =>
-                    other.ToCase == To.Queue
-                    && other.Namespaces.SequenceEqual(channel.Namespaces)) >= MaxQueueChannelsPerNamespace)
-                ? InvalidField("channel", "there are too many channels. Remove one with: schedctl notify remove.")
-                : null);
+            ThrowIf(HasCapacityFor(Caller.FromContext(context), channel)
+                ? null
+                : InvalidField("channel", "there are too many channels. Remove one with: schedctl notify remove."));
             ThrowIf(channel.ToCase == To.Email && _channels.SmtpServer is null ? CreateNoSmtpServerError() : null);
             ThrowIf(ApiErrors.FromResultCode(
                 await _channels.PutAsync(Caller.FromContext(context).DisplayName, channel, replaces), channel.Name));
@@ -163,6 +163,17 @@ internal sealed partial class AlertEndpoint
         {
             return false;
         }
+    }
+
+    private bool HasCapacityFor(Caller caller, NotificationChannel channel)
+    {
+        var others = _channels.AllChannels.Where(other => other.Name != channel.Name).ToArray();
+        var inNamespace = others.Count(
+            other => other.ToCase == To.Queue && other.Namespaces.SequenceEqual(channel.Namespaces));
+        return others.Length < MaxChannels
+            && (channel.ToCase != To.Queue || inNamespace < MaxQueueChannelsPerNamespace)
+            && (caller.Principal.HasRole(Role.Admin, "") || FindChannel(channel.Name) is not null
+                || Engine.SharedCapacity.Allows(MaxChannelsForOperators, others.Length, inNamespace));
     }
 
     private NotificationChannel? FindChannel(string name) =>

@@ -10,15 +10,11 @@ namespace Sched.Server.Membership;
 /// </summary>
 internal sealed class ResumeLimiter(EngineHost host, MemoryBudget budget)
 {
-    private readonly Limit _references = new(
-        budget.ScaleToMemoryLimit(Limits.MaxWaitReferences),
-        budget.ScaleToMemoryLimit(Limits.MaxWaitReferencesPerNamespace),
-        ResumeErrors.TooManyWaitReferences);
+    private readonly Limit _references =
+        new(budget.ScaleToMemoryLimit(Limits.MaxWaitReferences), ResumeErrors.TooManyWaitReferences);
 
-    private readonly Limit _savedStates = new(
-        budget.ScaleToMemoryLimit(Limits.MaxSavedStates),
-        budget.ScaleToMemoryLimit(Limits.MaxSavedStatesPerNamespace),
-        ResumeErrors.TooManySavedStates);
+    private readonly Limit _savedStates =
+        new(budget.ScaleToMemoryLimit(Limits.MaxSavedStates), ResumeErrors.TooManySavedStates);
 
     /// <summary>Reserves what a request adds. Dispose of the result when the request has been applied.</summary>
     public Reservation Reserve(string ns, long references, long savedStates = 0)
@@ -48,17 +44,17 @@ internal sealed class ResumeLimiter(EngineHost host, MemoryBudget budget)
         public void Dispose() => Release();
     }
 
-    private sealed class Limit(long maxInCluster, long maxInNamespace, Func<long, long, ApiError> createError)
+    private sealed class Limit(long maxInCluster, Func<long, ApiError> createError)
     {
         private readonly Dictionary<string, long> _pendingByNamespace = [];
         private long _pending;
 
         public ApiError? Check(string ns, (long InCluster, long InNamespace) used, long added) =>
-            added == 0
-            || (used.InCluster + _pending + added <= maxInCluster
-                && used.InNamespace + _pendingByNamespace.GetValueOrDefault(ns) + added <= maxInNamespace)
+            SharedCapacity.Allows(
+                maxInCluster, used.InCluster + _pending, used.InNamespace + _pendingByNamespace.GetValueOrDefault(ns),
+                added)
                 ? null
-                : createError(maxInCluster, maxInNamespace);
+                : createError(maxInCluster);
 
         public void AddPending(string ns, long count)
         {

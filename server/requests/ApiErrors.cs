@@ -505,7 +505,7 @@ internal static class ApiErrors
 
     private static ApiError TooManyCalendars(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
         $"Cannot add calendar '{name}': the limit is {Limits.MaxCalendarsPerNamespace} per namespace and "
-            + $"{Limits.MaxCalendars} per cluster. Delete unused calendars.",
+            + $"{Limits.MaxCalendars} per cluster, of which the last tenth is shared. Delete unused calendars.",
         ("limit", "calendars"));
 
     private static ApiError JobNotFound(string id) => new(StatusCode.NotFound, ErrorReason.JobNotFound,
@@ -557,6 +557,8 @@ internal static class ApiErrors
     private static string FormatJobState(RunState state) => state.ToString().ToUpperInvariant();
 
     private static ApiError LimitReached(string limit, int max) => new(
-        StatusCode.ResourceExhausted, ErrorReason.LimitReached, $"The cluster has reached its limit of {max} {limit}.",
+        StatusCode.ResourceExhausted, ErrorReason.LimitReached,
+        $"The cluster has reached its limit of {max} {limit}"
+            + (limit == "namespaces" ? "." : ", or this namespace has used its share of the last tenth."),
         ("limit", limit));
 }

@@ -35,22 +35,21 @@ internal static class ResumeErrors
         ResultCode.TooManyChildren => LimitReached(
             "children",
             $"The parent has reached the limit of {Limits.MaxChildrenPerJob:N0} children. Use a batch instead."),
-        ResultCode.TooManySavedStates => TooManySavedStates(Limits.MaxSavedStates, Limits.MaxSavedStatesPerNamespace),
-        ResultCode.TooManyWaitReferences =>
-            TooManyWaitReferences(Limits.MaxWaitReferences, Limits.MaxWaitReferencesPerNamespace),
+        ResultCode.TooManySavedStates => TooManySavedStates(Limits.MaxSavedStates),
+        ResultCode.TooManyWaitReferences => TooManyWaitReferences(Limits.MaxWaitReferences),
         _ => null,
     };
 
-    public static ApiError TooManySavedStates(long maxInCluster, long maxInNamespace) => LimitReached(
+    public static ApiError TooManySavedStates(long maxInCluster) => LimitReached(
         "saved_states",
-        $"Too many jobs have saved state or children: the limit is {maxInNamespace:N0} per namespace and "
-            + $"{maxInCluster:N0} per cluster. Retry when some have finished, or delete dead jobs.");
+        $"Too many jobs have saved state or children: the limit is {maxInCluster:N0} per cluster, and a namespace can "
+            + "use half of what the others leave. Retry when some have finished, or delete dead jobs.");
 
-    public static ApiError TooManyWaitReferences(long maxInCluster, long maxInNamespace) => LimitReached(
+    public static ApiError TooManyWaitReferences(long maxInCluster) => LimitReached(
         "wait_references",
-        $"Too many jobs are awaited or are children: the limit is {maxInNamespace:N0} references per namespace and "
-            + $"{maxInCluster:N0} per cluster. Wait for a batch instead of its jobs, retry when some jobs have "
-            + "finished, or delete dead jobs.");
+        $"Too many jobs are awaited or are children: the limit is {maxInCluster:N0} references per cluster, and a "
+            + "namespace can use half of what the others leave. Wait for a batch instead of its jobs, retry when some "
+            + "jobs have finished, or delete dead jobs.");
 
     public static ApiError LeaseLost(FencingToken token) =>
         ApiErrors.FromResultCode(ResultCode.LeaseLost, $"{token.Value}")!;

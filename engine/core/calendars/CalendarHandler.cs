@@ -36,9 +36,7 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
         : !CommandBounds.IsValid(put) ? ResultCode.OutOfBounds
         : Calendars.Find(put.Namespace, put.Name) is { } existing ? ValidateUpdate(put, existing)
         : put.Revision > 0 ? ResultCode.RevisionConflict
-        : Calendars.Count < Limits.MaxCalendars
-            && ListInNamespace(put.Namespace).Length < Limits.MaxCalendarsPerNamespace
-            ? ResultCode.Done
+        : HasCapacity(ListInNamespace(put.Namespace).Length) ? ResultCode.Done
         : ResultCode.TooManyCalendars;
 
     public Result Delete(DeleteCalendar delete)
@@ -74,6 +72,9 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
         existing.EncodedDays.Span.SequenceEqual(put.Data.Span) ? ResultCode.Duplicate
         : put.Revision == 0 || put.Revision == existing.Revision ? ResultCode.Done
         : ResultCode.RevisionConflict;
+
+    private bool HasCapacity(int countInNamespace) => countInNamespace < Limits.MaxCalendarsPerNamespace
+        && SharedCapacity.AllowsWithReserve(entry.FeatureLevel, Limits.MaxCalendars, Calendars.Count, countInNamespace);
 
     private CalendarView[] ListInNamespace(string ns) =>
         [.. Calendars.AllCalendars.Where(each => each.Namespace == ns)];

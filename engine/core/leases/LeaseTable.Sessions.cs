@@ -82,7 +82,8 @@ internal sealed partial class LeaseTable
             return Result.FromCode(ResultCode.OutOfBounds);
         }
 
-        if (_sessionsByNumber.Count >= Limits.MaxSessions)
+        if (!SharedCapacity.AllowsWithReserve(
+            entry.FeatureLevel, Limits.MaxSessions, _sessionsByNumber.Count, ns.SessionCount))
         {
             return Result.FromCode(ResultCode.TooManySessions);
         }

@@ -67,11 +67,11 @@ public sealed class WaitQueries
     /// <summary>The namespaces in which dependents wait for a failed parent to be requeued.</summary>
     public IReadOnlyList<BlockedDependents> ListBlocked() => _waits.ListBlocked();
 
-    /// <summary>What counts toward <see cref="Limits.MaxWaitReferences"/> and the namespace's limit.</summary>
+    /// <summary>What counts toward <see cref="Limits.MaxWaitReferences"/> and the namespace's share.</summary>
     public (long InCluster, long InNamespace) CountReferences(string ns) =>
         (_waits.ReferenceCount, _queues.TryFindNamespace(ns, out var state) ? state.WaitReferenceCount : 0);
 
-    /// <summary>What counts toward <see cref="Limits.MaxSavedStates"/> and the namespace's limit.</summary>
+    /// <summary>What counts toward <see cref="Limits.MaxSavedStates"/> and the namespace's share.</summary>
     public (long InCluster, long InNamespace) CountSavedStates(string ns) =>
         (_savedStates.Count, _queues.TryFindNamespace(ns, out var state) ? state.SavedStateCount : 0);
 

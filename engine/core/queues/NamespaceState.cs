@@ -95,7 +95,10 @@ internal sealed class NamespaceState(uint number, string name)
 
     public NamespaceLimits Quotas => _limits;
 
-    public bool HasCapacityForQueue => QueueNumbersByName.Count + DeletedQueueCount < _limits.Queues;
+    /// <summary>The number of queues, including <see cref="DeletedQueueCount"/>.</summary>
+    public int QueueCount => QueueNumbersByName.Count + DeletedQueueCount;
+
+    public bool HasCapacityForQueue => QueueCount < _limits.Queues;
 
     public bool HasCapacityForSchedules(int count) => ScheduleCount + ScheduleSetCount + count <= _limits.Schedules;
 

@@ -100,7 +100,8 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
 
     /// <summary>Like <see cref="CheckQueueQuota"/>, but changes nothing. Unpurged queues count.</summary>
     public ResultCode CheckQueueLimits(NamespaceState ns) =>
-        Count >= Limits.MaxQueues && _freeQueueIds.Count == 0 ? ResultCode.TooManyQueues
+        !SharedCapacity.AllowsWithReserve(
+            entry.FeatureLevel, Limits.MaxQueues, Count - _freeQueueIds.Count, ns.QueueCount) ? ResultCode.TooManyQueues
         : ns.HasCapacityForQueue ? ResultCode.Done
         : ResultCode.QueueQuota;
 

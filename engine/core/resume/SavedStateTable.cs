@@ -25,8 +25,7 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
 
     /// <summary>Whether the run has a row, or the limits allow another row.</summary>
     public bool HasCapacityFor(long seq, uint ns) => _rowsBySeq.ContainsKey(seq)
-        || (_rowsBySeq.Count < Limits.MaxSavedStates
-            && queues.GetNamespace(ns).SavedStateCount < Limits.MaxSavedStatesPerNamespace);
+        || SharedCapacity.Allows(Limits.MaxSavedStates, Count, queues.GetNamespace(ns).SavedStateCount);
 
     /// <summary>Checks whether the limits allow another child of a run.</summary>
     public ResultCode CheckChild(long parent, uint ns) =>

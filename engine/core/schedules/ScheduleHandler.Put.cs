@@ -58,7 +58,7 @@ internal sealed partial class ScheduleHandler
             : versionCapacity != ResultCode.Done ? versionCapacity
             : isKnown && schedules[slot].ContentHash == spec.Job.ContentHash ? ResultCode.Duplicate
             : spec.Revision != 0 && spec.Revision != (isKnown ? revision : -1) ? ResultCode.RevisionConflict
-            : !isKnown && schedules.Count + createdCount >= Limits.MaxSchedules ? ResultCode.TooManySchedules
+            : !isKnown && !HasClusterCapacity(ns, createdCount + 1) ? ResultCode.TooManySchedules
             : !isKnown && !ns.HasCapacityForSchedules(createdCount + 1) ? ResultCode.ScheduleQuota
             : needsBytes && ns.CheckByteQuota(bytes) != ResultCode.Done ? ResultCode.PayloadQuota
             : spec.Rules.CalendarName is { } calendar && schedules.Calendars.Find(ns.Name, calendar) is null
@@ -73,6 +73,9 @@ internal sealed partial class ScheduleHandler
         !schedules.TryGetSlotByName(ComputeNameHash(ns, in spec), out var slot) ? spec.QuotaBytes
         : schedules.PeekRow(slot).ContentHash == spec.Job.ContentHash ? 0
         : spec.QuotaBytes - schedules.PeekRow(slot).DefinitionBytes;
+
+    private bool HasClusterCapacity(NamespaceState ns, int count) => SharedCapacity.AllowsWithReserve(
+        entry.FeatureLevel, Limits.MaxSchedules, schedules.Count, ns.ScheduleCount, count);
 
     private long ComputeNameHash(NamespaceState ns, in ScheduleSpec spec) =>
         JobIds.ComputeKeyHash(entry.HashKey, ns.Number, spec.Name.Span);

@@ -39,7 +39,7 @@ internal sealed partial class SubmitHandler
 
         return jobs.DueMs is >= 0 and <= Limits.MaxDueMs
             && entry.ResolveDueMs(jobs.DueMs, jobs.DueIsDelay) + maxOffsetMs <= Limits.MaxDueMs
-            && runs.LiveSeqs.Count + jobs.Count <= Limits.MaxLiveJobs
+            && HasClusterCapacity(ns, jobs.Count)
             && ns.HasCapacityForJobs(jobs.Count, bytes, entry.SteadyMs);
     }
 }

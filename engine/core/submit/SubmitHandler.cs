@@ -249,13 +249,16 @@ internal sealed partial class SubmitHandler(
     {
         var bytes = (1L << request.Spec.SizeBytesLog2) + GetWaitQuotaBytes(in request, parents)
             + (keyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
-        var code = runs.IsFull ? ResultCode.TooManyJobs
+        var code = !HasClusterCapacity(ns, 1) ? ResultCode.TooManyJobs
             : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)
                 ? ns.CheckChangeQuotas(
                     bytes - (1L << runs.OptionRows.GetReadOnly(optionSlot).Options.SizeBytesLog2), entry.SteadyMs)
             : ns.CheckSubmitQuotas(1, bytes, entry.SteadyMs);
         return code == ResultCode.Done ? keyVersions.CheckRowQuota(ns, in version) : code;
     }
+
+    private bool HasClusterCapacity(NamespaceState ns, int jobs) => SharedCapacity.AllowsWithReserve(
+        entry.FeatureLevel, Limits.MaxLiveJobs, runs.LiveSeqs.Count, ns.LiveJobCount, jobs);
 
     private VersionStamp GetVersionStamp(NamespaceState ns, in NewJob request) =>
         request.Spec.Unique is { } rule

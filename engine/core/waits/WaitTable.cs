@@ -59,9 +59,9 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     public bool HasCapacityFor(uint ns, TargetView[] targets, bool addsChild = false)
     {
         var added = targets.Length + ListJobs(targets).Distinct().Count() + (addsChild ? 1 : 0);
-        return ReferenceCount + EventCount + added <= Limits.MaxWaitReferences
-            && queues.GetNamespace(ns).WaitReferenceCount + CountEvents(ns) + added
-                <= Limits.MaxWaitReferencesPerNamespace;
+        return SharedCapacity.Allows(
+            Limits.MaxWaitReferences, ReferenceCount + EventCount,
+            queues.GetNamespace(ns).WaitReferenceCount + CountEvents(ns), added);
     }
 
     /// <summary>Counts targets toward <see cref="Limits.MaxWaitReferences"/>.</summary>

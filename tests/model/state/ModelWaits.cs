@@ -116,8 +116,8 @@ internal sealed class ModelWaits
     public bool HasCapacityForSavedState(ModelRun run)
     {
         ModelRun[] saving = [.. Holders.Where(static holder => holder.Saved is not null)];
-        return run.Saved is not null || (saving.Length < Limits.MaxSavedStates
-            && saving.Count(each => each.Queue.Namespace == run.Queue.Namespace) < Limits.MaxSavedStatesPerNamespace);
+        var freeCount = Limits.MaxSavedStates - saving.Length;
+        return run.Saved is not null || saving.Count(each => each.Queue.Namespace == run.Queue.Namespace) < freeCount;
     }
 
     public void AddChild(ModelRun parent, ModelRun child)

@@ -63,8 +63,7 @@ internal static class LimitReference
         ("Batches", InEngine(
             nameof(MaxJobsPerBatch), nameof(MaxLiveBatchesPerNamespace), nameof(MaxRetainedBatchesPerNamespace))),
         ("Saved state, dependencies and suspensions", InEngine(
-            nameof(MaxSavedStateBytes), nameof(MaxSavedStates), nameof(MaxSavedStatesPerNamespace),
-            nameof(MaxWaitReferences), nameof(MaxWaitReferencesPerNamespace),
+            nameof(MaxSavedStateBytes), nameof(MaxSavedStates), nameof(MaxWaitReferences),
             nameof(MaxWaitTargets), nameof(MaxChildrenPerJob),
             nameof(MaxSuspensionsPerJob), nameof(MinSuspensionMs), nameof(DefaultSuspensionMs),
             nameof(MaxSuspensionMs), nameof(QuotaBytesPerWaitTarget))),

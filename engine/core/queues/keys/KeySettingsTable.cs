@@ -22,15 +22,17 @@ internal sealed class KeySettingsTable(ApplyContext entry, QueueTable queues) : 
 
     /// <summary>
     /// Whether another key may get an override, or a pause by an operator or an application. An operator's pause has
-    /// its own limit, so that an application cannot prevent it by using up the quota.
+    /// its own limit, so that an application cannot prevent it by using up the quota. Only the keys beyond the quota
+    /// count toward the namespace's share of that limit.
     /// </summary>
     public bool HasQuotaForKey(NamespaceState ns, bool isOperatorPause) => isOperatorPause
-        ? _quotaKeyCount < Limits.MaxKeySettingsForOperatorPause
-        : ns.KeyOverrideCount < ns.Quotas.KeyOverrides && _quotaKeyCount < Limits.MaxKeySettings;
+        ? SharedCapacity.Allows(Limits.MaxKeySettingsForOperatorPause, _quotaKeyCount, CountKeysBeyondQuota(ns))
+        : ns.KeyOverrideCount < ns.Quotas.KeyOverrides && SharedCapacity.AllowsWithReserve(
+            entry.FeatureLevel, Limits.MaxKeySettings, _quotaKeyCount, ns.KeyOverrideCount);
 
     public bool HasCapacityForHandlerPause(NamespaceState ns) =>
         ns.HandlerPausedKeyCount < Limits.MaxHandlerPausedKeysPerNamespace
-        && _handlerPausedKeyCount < Limits.MaxHandlerPausedKeys;
+        && SharedCapacity.Allows(Limits.MaxHandlerPausedKeys, _handlerPausedKeyCount, ns.HandlerPausedKeyCount);
 
     /// <summary>A key's row, which is empty if the key has no settings. An empty key means the whole queue.</summary>
     public KeySettingsRow Get(QueueState queue, ReadOnlySpan<byte> key)
@@ -70,6 +72,9 @@ internal sealed class KeySettingsTable(ApplyContext entry, QueueTable queues) : 
 
     public void SerializeFields(ref SnapshotFields fields) =>
         fields.SerializeList(_queuesByPauseEnd.Select(static each => each.Queue).ToArray(), 0U, SerializeQueue);
+
+    private static long CountKeysBeyondQuota(NamespaceState ns) =>
+        Math.Max(0, ns.KeyOverrideCount - ns.Quotas.KeyOverrides);
 
     private uint SerializeQueue(ref SnapshotFields fields, uint queue)
     {

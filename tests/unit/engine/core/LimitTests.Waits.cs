@@ -1,4 +1,5 @@
 using Sched.Engine;
+using Xunit;
 
 namespace Sched.Tests.Engine;
 
@@ -10,22 +11,11 @@ public sealed partial class LimitTests
         [nameof(Limits.MaxSavedStateBytes)] = n => InGroup(cluster =>
             cluster.Apply(new SaveState(LeaseFirstJob(cluster), 1, new byte[n], "")).Code == ResultCode.Done),
         [nameof(Limits.MaxSavedStates)] = n => SavesAfter(n - 1, "other"),
-        [nameof(Limits.MaxSavedStatesPerNamespace)] = n => SavesAfter(n - 1, "default"),
         [nameof(Limits.MaxWaitReferences)] = n => InGroup(cluster =>
         {
-            cluster.Submit(1);
-            cluster.Waits.AdjustReferenceCount(PutNamespaceNamed(cluster, "other"), n - 2);
-            return cluster.Submit(1, WaitJobs.After(1)).Items[0].Code != ResultCode.TooManyWaitReferences;
-        }),
-        [nameof(Limits.MaxWaitReferencesPerNamespace)] = n => InGroup(cluster =>
-        {
-            // The child takes one reference, and the suspension two.
-            var lease = LeaseFirstJob(cluster);
-            cluster.Waits.AdjustReferenceCount(1, n - 3);
-            cluster.Submit(1, WaitJobs.Child(lease, "c"));
-            var suspension = new Suspension([new WaitTarget(2, IsBatch: false)], Limits.DefaultSuspensionMs);
-            return cluster.Apply(new SaveState(lease, 1, default, "") { Suspension = suspension }).Code
-                != ResultCode.TooManyWaitReferences;
+            cluster.FinishBatches(1);
+            cluster.Waits.AdjustReferenceCount(PutNamespaceNamed(cluster, "other"), n - 1);
+            return cluster.Submit(1, WaitJobs.AfterBatch(1)).Items[0].Code != ResultCode.TooManyWaitReferences;
         }),
         [nameof(Limits.MaxWaitTargets)] = n => InGroup(cluster =>
         {
@@ -64,6 +54,30 @@ public sealed partial class LimitTests
             return !cluster.Engine.Waits.IsPinned(n + 1);
         }),
     };
+
+    [Theory]
+    [InlineData(Limits.MaxSavedStates / 2, true)]
+    [InlineData((Limits.MaxSavedStates / 2) + 1, false)]
+    public void A_lone_namespace_gets_half_of_the_saved_states(int count, bool isAccepted) =>
+        Assert.Equal(isAccepted, SavesAfter(count - 1, "default"));
+
+    [Theory]
+    [InlineData(0, Limits.MaxWaitReferences / 2, ResultCode.Done)]
+    [InlineData(0, (Limits.MaxWaitReferences / 2) + 1, ResultCode.TooManyWaitReferences)]
+    [InlineData(Limits.MaxWaitReferences / 2, Limits.MaxWaitReferences / 4, ResultCode.Done)]
+    [InlineData(Limits.MaxWaitReferences / 2, (Limits.MaxWaitReferences / 4) + 1, ResultCode.TooManyWaitReferences)]
+    public void A_namespace_gets_half_of_the_wait_references_that_others_leave(int others, int own, ResultCode expected)
+    {
+        // The child takes one reference, and the suspension two.
+        using var cluster = new NearLimitEngine();
+        var lease = LeaseFirstJob(cluster);
+        cluster.Waits.AdjustReferenceCount(PutNamespaceNamed(cluster, "other"), others);
+        cluster.Waits.AdjustReferenceCount(1, own - 3);
+        cluster.Submit(1, WaitJobs.Child(lease, "c"));
+        var suspension = new Suspension([new WaitTarget(2, IsBatch: false)], Limits.DefaultSuspensionMs);
+
+        Assert.Equal(expected, cluster.Apply(new SaveState(lease, 1, default, "") { Suspension = suspension }).Code);
+    }
 
     private static LeaseRef LeaseFirstJob(NearLimitEngine cluster)
     {

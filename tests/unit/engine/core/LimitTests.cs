@@ -56,12 +56,16 @@ public sealed partial class LimitTests
             cluster, [.. Enumerable.Range(1, (int)n).Select(static i => $"q{i}")])),
         [nameof(Limits.MaxSessions)] = n => InGroup(cluster =>
         {
-            return Enumerable.Range(2, (int)n - 1).All(_ => Opens(cluster, "q"));
+            // Only namespaces without sessions can take the last sessions.
+            return Enumerable.Range(2, (int)n - 1).All(i => Opens(cluster, "q") || ResultCode.Done == cluster.Apply(
+                new PutNamespace($"{i}", true),
+                Open(new SessionId(3, (ulong)i), "q") with { Namespace = $"{i}" }).Code);
         }),
         [nameof(Limits.MaxQueues)] = n => InGroup(cluster =>
         {
             cluster.FillQueues((int)n - 1);
-            return cluster.Apply(new PutQueue("default", "new", RunPolicy.Default)).Code == ResultCode.Done;
+            return cluster.Apply(new PutNamespace("new", true), new PutQueue("new", "q", RunPolicy.Default)).Code
+                == ResultCode.Done;
         }),
         [nameof(Limits.MaxNamespaces)] = n => InGroup(cluster =>
         {
@@ -206,7 +210,7 @@ public sealed partial class LimitTests
             return cluster.Engine.Sessions.TryFindNumber(new SessionId(1, 1), out _);
         }),
         [nameof(Limits.MaxCalendars)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
-            cluster.Apply(new PutNamespace($"{i % 20}", false), new PutCalendar($"{i % 20}", $"{i}", default)).Code
+            cluster.Apply(new PutNamespace($"{i}", false), new PutCalendar($"{i}", "c", default)).Code
                 == ResultCode.Done)),
         [nameof(Limits.MaxCalendarsPerNamespace)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
             cluster.Apply(new PutCalendar("default", $"{i}", default)).Code == ResultCode.Done)),
