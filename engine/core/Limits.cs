@@ -348,7 +348,7 @@ public static class Limits
     public const int MaxChangesPerSchedule = 100;
 
     /// <summary>
-    /// The maximum number of schedule changes retained per cluster. Each takes about 80 bytes of memory.
+    /// The maximum number of schedule changes retained per cluster. Each takes about 140 bytes of memory.
     /// </summary>
     public const int MaxScheduleChangesPerCluster = 1_000_000;
 

@@ -211,6 +211,12 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     // failed check, and the remaining changes are still written.
     private async Task ProposeAlertChangeAsync(ChangeAlerts change)
     {
+        var pending = node.Host.Read(static engine => engine.Cluster.PendingNotifications);
+        if (NotificationCapacity.SelectEvicted(pending, change.Notifications.Length) is { Length: > 0 } evicted)
+        {
+            await node.Runtime.ProposeAsync(EntryHeader.LeaderCallerName, new AckNotifications(evicted));
+        }
+
         var code = (await node.Runtime.ProposeAsync(EntryHeader.LeaderCallerName, change)).Result.Code;
         if (code != ResultCode.Done)
         {

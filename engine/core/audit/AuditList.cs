@@ -1,32 +1,46 @@
 namespace Sched.Engine;
 
 /// <summary>
-/// Audit rows, oldest first. When the list is full, a new row from a caller with at least a quarter of the rows evicts
-/// one of that caller's own, so a busy caller cannot hide other callers' changes.
+/// Audit rows, oldest first. A full list evicts from the group with the most rows, and there from the caller with the
+/// most. Each namespace is a group. The administrators' group loses rows only while it fills over half of the list.
 /// </summary>
-internal sealed class AuditList(int maxRows)
+internal sealed class AuditList(ApplyContext entry, int maxRows)
 {
-    private const int MaxRowsPerCallerDivisor = 4;
+    // No namespace has these names.
+    private const string AdministrationGroup = "";
+    private const string SettingsGroup = "/settings";
+    private const string AuthFailuresGroup = "/failures";
+
+    private const int InitialLevelCallerDivisor = 4;
 
     private readonly List<AuditRow> _rows = [];
-    private readonly SortedDictionary<string, int> _rowCountsByCaller = new(StringComparer.Ordinal);
+    private readonly EvictionOrder<string, long> _orderOfGroups = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, EvictionOrder<string, long>> _orderInGroup = new(StringComparer.Ordinal);
 
     public IReadOnlyList<AuditRow> Rows => _rows;
 
     public void Add(AuditRow row)
     {
-        var name = GetCallerName(row);
         if (_rows.Count == maxRows)
         {
-            var isOverShare = _rowCountsByCaller.GetValueOrDefault(name) >= maxRows / MaxRowsPerCallerDivisor;
-            RemoveAt(isOverShare ? _rows.FindIndex(old => GetCallerName(old) == name) : 0);
+            RemoveAt(entry.FeatureLevel >= FeatureLevels.Version1 ? FindEvicted() : FindEvictedAtInitialLevel(row));
+        }
+
+        var group = GetGroup(row);
+        if (!_orderInGroup.TryGetValue(group, out var callers))
+        {
+            _orderInGroup.Add(group, callers = new(StringComparer.Ordinal));
         }
 
         _rows.Add(row);
-        _rowCountsByCaller[name] = _rowCountsByCaller.GetValueOrDefault(name) + 1;
+        callers.Add(GetCallerName(row), row.EventNumber);
+        if (group != AdministrationGroup)
+        {
+            _orderOfGroups.Add(group, row.EventNumber);
+        }
     }
 
-    /// <summary>Replaces the newest row after merging in another event from the same caller.</summary>
+    /// <summary>Replaces the newest row after merging in another event from the same caller and namespace.</summary>
     public void ReplaceLast(AuditRow row) => _rows[^1] = row;
 
     /// <summary>
@@ -46,13 +60,48 @@ internal sealed class AuditList(int maxRows)
     public void SerializeFields(ref SnapshotFields fields) =>
         fields.SerializeDeferred(_rows, AuditFields.EmptyRow, AuditFields.SerializeRow, Add);
 
+    // A namespace's operator changes a setting with each notification channel, and anyone can fail to authenticate.
+    private static string GetGroup(AuditRow row) => row.Action switch
+    {
+        AuditAction.CreateNamespace or AuditAction.ChangeNamespace or AuditAction.DeleteNamespace =>
+            AdministrationGroup,
+        AuditAction.ChangeSetting => SettingsGroup,
+        AuditAction.AuthFailed => AuthFailuresGroup,
+        _ => row.Namespace,
+    };
+
+    private int FindEvicted()
+    {
+        var group = _rows.Count - _orderOfGroups.Count > maxRows / 2
+            ? AdministrationGroup
+            : GetGroup(_rows[FindIndex(_orderOfGroups.Next)]);
+        return FindIndex(_orderInGroup[group].Next);
+    }
+
+    // A caller with at least a quarter of the rows evicts its own oldest row, and any other caller the oldest row.
+    private int FindEvictedAtInitialLevel(AuditRow row)
+    {
+        var name = GetCallerName(row);
+        return _orderInGroup.Values.Sum(callers => callers.CountOf(name)) >= maxRows / InitialLevelCallerDivisor
+            ? _rows.FindIndex(old => GetCallerName(old) == name)
+            : 0;
+    }
+
+    private int FindIndex(long eventNumber) => _rows.FindIndex(row => row.EventNumber == eventNumber);
+
     private void RemoveAt(int index)
     {
-        var name = GetCallerName(_rows[index]);
+        var (row, group) = (_rows[index], GetGroup(_rows[index]));
         _rows.RemoveAt(index);
-        if (--_rowCountsByCaller[name] == 0)
+        _orderInGroup[group].Remove(GetCallerName(row), row.EventNumber);
+        if (_orderInGroup[group].Count == 0)
         {
-            _rowCountsByCaller.Remove(name);
+            _orderInGroup.Remove(group);
+        }
+
+        if (group != AdministrationGroup)
+        {
+            _orderOfGroups.Remove(group, row.EventNumber);
         }
     }
 }

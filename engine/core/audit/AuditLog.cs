@@ -11,8 +11,8 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
     // the jobs.
     private const int MaxJobIdsPerEvent = 3;
 
-    private readonly AuditList _changeEvents = new(Limits.MaxAuditEvents);
-    private readonly AuditList _loginEvents = new(Limits.MaxLoginAuditEvents);
+    private readonly AuditList _changeEvents = new(entry, Limits.MaxAuditEvents);
+    private readonly AuditList _loginEvents = new(entry, Limits.MaxLoginAuditEvents);
     private long _lastEventNumber;
 
     /// <summary>

@@ -16,10 +16,7 @@ internal sealed partial class LeaseTable
     private readonly SortedDictionary<SessionId, uint> _sessionNumbersById = new(Comparer<SessionId>.Create(
         static (left, right) => (left.High, left.Low).CompareTo((right.High, right.Low))));
 
-    // Recently closed sessions, oldest first. An ID can appear more than once, because a worker may reuse its ID after
-    // its session closes.
-    private readonly Queue<(SessionId Id, uint Number, long ClosedMs)> _closedSessions = [];
-    private readonly SortedDictionary<uint, SessionId> _closedSessionIdsByNumber = [];
+    private readonly ClosedSessions _closedSessions = new();
 
     public uint LastSessionNumber { get; set; }
 
@@ -61,7 +58,7 @@ internal sealed partial class LeaseTable
 
     /// <summary>Whether a session has reused the ID of a closed one, as a polling worker does after a pause.</summary>
     public bool ReusesClosedSessionId(uint session, uint closed) =>
-        _closedSessionIdsByNumber.TryGetValue(closed, out var id)
+        _closedSessions.TryFindId(closed, out var id)
         && TryFindSession(id, out var latest) && latest == session;
 
     public Result OpenWorkerSession(OpenSession open)
@@ -141,20 +138,19 @@ internal sealed partial class LeaseTable
 
         entry.Effects.ClosedSessions.Add(session.Number);
         WriteSessionRecord(session);
-        _closedSessions.Enqueue((session.Id, session.Number, entry.SteadyMs));
-        _closedSessionIdsByNumber[session.Number] = session.Id;
-        while (_closedSessions.TryPeek(out var oldest)
-            && (_closedSessions.Count > Limits.MaxClosedSessions
-                || entry.SteadyMs - oldest.ClosedMs >= Limits.ClosedSessionRetentionMs))
+        var ns = entry.FeatureLevel >= FeatureLevels.Version1 ? session.NamespaceNumber : 0;
+        _closedSessions.Add(new ClosedSession(session.Id, session.Number, entry.SteadyMs, ns));
+        while (_closedSessions.TryRemoveSurplus(entry.SteadyMs, out var removed))
         {
-            _closedSessions.Dequeue();
-            _closedSessionIdsByNumber.Remove(oldest.Number);
-            if (_sessionNumbersById.TryGetValue(oldest.Id, out var number) && number == oldest.Number)
+            if (IsNewestWithItsId(removed))
             {
-                _sessionNumbersById.Remove(oldest.Id);
+                _sessionNumbersById.Remove(removed.Id);
             }
         }
     }
+
+    private bool IsNewestWithItsId(ClosedSession session) =>
+        _sessionNumbersById.GetValueOrDefault(session.Id) == session.Number;
 
     // Stores a closed session's record. Every empty poll creates a session, so writes are rate-limited for sessions
     // that never held a lease. Their records are used only to show a queue's last worker.

@@ -9,11 +9,8 @@ internal sealed partial class LeaseTable : ISnapshotPart
         LastSessionNumber = fields.Serialize(LastSessionNumber);
         fields.Serialize(_blocks, pool, RestoreBlock);
         fields.SerializeList(
-            _closedSessions,
-            default,
-            static (ref fields, ended) =>
-                (fields.Serialize(ended.Id), fields.Serialize(ended.Number), fields.Serialize(ended.ClosedMs)),
-            RestoreClosedSession);
+            [.. _closedSessions.All.Select(session => (session, IsNewestWithItsId(session)))],
+            default((ClosedSession, bool)), SerializeClosedSession, RestoreClosedSession);
         fields.SerializeList(
             [.. _sessionsByNumber.Values], new SessionState(0, default, 0, []), SerializeSession, RestoreOpenSession);
     }
@@ -38,11 +35,24 @@ internal sealed partial class LeaseTable : ISnapshotPart
         }
     }
 
-    private void RestoreClosedSession((SessionId Id, uint Number, long ClosedMs) session)
+    // A session can outlast a newer session with its ID in another namespace. The ID then maps to neither.
+    private (ClosedSession, bool) SerializeClosedSession(
+        ref SnapshotFields fields, (ClosedSession Session, bool IsNewest) item)
     {
-        _sessionNumbersById[session.Id] = session.Number;
-        _closedSessions.Enqueue(session);
-        _closedSessionIdsByNumber[session.Number] = session.Id;
+        var (id, number, closedMs, ns) = item.Session;
+        var session = new ClosedSession(fields.Serialize(id), fields.Serialize(number), fields.Serialize(closedMs), 0);
+        return entry.FeatureLevel >= FeatureLevels.Version1
+            ? (session with { NamespaceNumber = fields.Serialize(ns) }, fields.Serialize(item.IsNewest))
+            : (session, true);
+    }
+
+    private void RestoreClosedSession((ClosedSession Session, bool IsNewest) item)
+    {
+        _closedSessions.Add(item.Session);
+        if (item.IsNewest)
+        {
+            _sessionNumbersById[item.Session.Id] = item.Session.Number;
+        }
     }
 
     // An open session may reuse a closed session's ID. The ID then maps to the open session.

@@ -21,6 +21,7 @@ internal sealed class ScheduleChangeLog(
     // The changes that retain an old revision, oldest first in each namespace, and the size of those revisions.
     private readonly SortedSet<(uint Namespace, long Seq, int Slot)> _changesPinningRevisions = [];
     private readonly SortedDictionary<uint, long> _pinnedBytesByNamespace = [];
+    private readonly EvictionOrder<uint, (long Seq, int Slot)> _evictionOrder = new();
     private int _oldestSlot = -1;
     private int _newestSlot = -1;
 
@@ -164,6 +165,7 @@ internal sealed class ScheduleChangeLog(
         ref readonly var row = ref _rows.GetReadOnly(slot);
         _oldestSlot = row.PreviousSlot < 0 ? slot : _oldestSlot;
         _newestSlot = row.NextSlot < 0 ? slot : _newestSlot;
+        _evictionOrder.Add(row.NamespaceId, (row.Seq, slot));
         if (row.NextSlotOfSchedule < 0)
         {
             _newestSlotByName.Add(row.ScheduleNameHash, slot);
@@ -190,6 +192,7 @@ internal sealed class ScheduleChangeLog(
         row.NextSlot = row.NextSlotOfSchedule = -1;
         _rows[slot] = row;
         _newestSlot = slot;
+        _evictionOrder.Add(row.NamespaceId, (row.Seq, slot));
         if (row.PreviousSlot >= 0)
         {
             _rows[row.PreviousSlot].NextSlot = slot;
@@ -270,7 +273,8 @@ internal sealed class ScheduleChangeLog(
 
         if (_rows.Count > Limits.MaxScheduleChangesPerCluster)
         {
-            RemoveChange(_oldestSlot);
+            var isShared = entry.FeatureLevel >= FeatureLevels.Version1;
+            RemoveWithPredecessors(isShared ? _evictionOrder.Next.Slot : _oldestSlot);
         }
     }
 
@@ -312,6 +316,7 @@ internal sealed class ScheduleChangeLog(
             history.UnpinRecord(row.Seq);
         }
 
+        _evictionOrder.Remove(row.NamespaceId, (row.Seq, slot));
         _rows.Remove(slot);
     }
 }

@@ -73,6 +73,24 @@ public sealed class AlertLimitTests : IDisposable
     }
 
     [Fact]
+    public void A_full_notification_table_evicts_from_the_namespace_with_the_most()
+    {
+        static NewNotification[] Create(string ns, int count) => [.. Enumerable.Repeat(
+            new NewNotification("chat", AlertMonitor.SerializeNotification(new() { Alert = new() { Namespace = ns } })),
+            count)];
+        Notification[] pending =
+        [
+            .. Create("", 6_000).Concat(Create("quiet", 1_000)).Concat(Create("flood", 3_000))
+                .Select(static (each, i) => new Notification(i, each.ChannelName, 0, each.Body)),
+        ];
+
+        Assert.Empty(NotificationCapacity.SelectEvicted(pending[1..], addedCount: 1));
+        Assert.Equal(
+            Enumerable.Range(7_000, 1_000).Select(static i => (long)i),
+            NotificationCapacity.SelectEvicted(pending, addedCount: 1));
+    }
+
+    [Fact]
     public void The_longest_alert_and_its_notification_are_within_the_limits_of_the_engine()
     {
         var (name, text) = (new string('\u20ac', Limits.MaxNameChars), new string('\u20ac', 2_000));

@@ -128,10 +128,27 @@ public sealed class AuditTests
         Assert.Equal([new AuditSetting("operator_pause", expected)], row.NewSettings);
     }
 
-    [Fact]
-    public void A_busy_caller_evicts_only_its_own_rows()
+    [Theory]
+    [InlineData(FeatureLevels.Initial, 1)]
+    [InlineData(FeatureLevels.Version1, 2)]
+    public void From_feature_level_2_a_new_caller_evicts_from_the_busiest_caller(int level, long evicted)
     {
-        var list = new AuditList(maxRows: 8);
+        var list = new AuditList(new ApplyContext { FeatureLevel = level }, maxRows: 4);
+        foreach (var (i, caller) in "anna bot bot bot new".Split(' ').Index())
+        {
+            list.Add(new AuditRow(AuditAction.PauseKey, "shop", []) { Caller = caller, EventNumber = i + 1 });
+        }
+
+        Assert.Equal(4, list.Rows.Count);
+        Assert.DoesNotContain(list.Rows, row => row.EventNumber == evicted);
+    }
+
+    [Theory]
+    [InlineData(FeatureLevels.Initial)]
+    [InlineData(FeatureLevels.Version1)]
+    public void A_busy_caller_evicts_only_its_own_rows(int level)
+    {
+        var list = new AuditList(new ApplyContext { FeatureLevel = level }, maxRows: 8);
         for (var i = 0; i < 10; i++)
         {
             var caller = i == 0 ? "anna (::1)" : $"bot ({i})";

@@ -82,6 +82,80 @@ public sealed class SharedLimitTests
         Assert.Equal(ResultCode.TooManyQueues, cluster.Apply(new PutQueue("greedy", "r", RunPolicy.Default)).Code);
     }
 
+    [Fact]
+    public void Many_applications_in_many_namespaces_evict_only_their_own_audit_events()
+    {
+        string[] namespaces = [.. Enumerable.Range(0, 200).Select(static i => $"n{i}")];
+        using var cluster = CreateCluster(namespaces);
+        cluster.Caller = "admin (10.0.0.1)";
+        cluster.Apply([.. Enumerable.Repeat(new RecordAuditEvent(AuditAction.AddMember, "n"), 3_000)]);
+        cluster.Apply(new PutQueue("n0", "mail", RunPolicy.Default), new PutQueue("default", "r", RunPolicy.Default));
+        var before = ListEventNumbers(cluster);
+
+        for (var i = 0; i < 2 * Limits.MaxAuditEvents; i++)
+        {
+            cluster.Caller = $"app{i % 1_000} (10.0.0.2)";
+            cluster.Apply(new SetKeyOverride(namespaces[i % 200], "q", $"{i}", new KeyOverride(default, 2)));
+        }
+
+        var after = ListEventNumbers(cluster);
+        Assert.Equal(Limits.MaxAuditEvents, after.Length);
+        Assert.Empty(before.Except(after));
+    }
+
+    [Fact]
+    public void Failed_authentications_from_many_addresses_evict_no_login()
+    {
+        using var cluster = new NearLimitEngine { Caller = "anna" };
+        cluster.Apply(new RecordAuditEvent(AuditAction.LogIn, "anna"), new RecordAuditEvent(AuditAction.LogIn, "bob"));
+
+        for (var i = 0; i < Limits.MaxLoginAuditEvents; i++)
+        {
+            cluster.Caller = $"2001:db8:{i}::";
+            cluster.Apply(new RecordAuditEvent(AuditAction.AuthFailed, ""));
+        }
+
+        Assert.Equal([5, 2, 1], ListEventNumbers(cluster)[^3..]);
+    }
+
+    [Theory]
+    [InlineData(FeatureLevels.Initial, 0)]
+    [InlineData(FeatureLevels.Version1, 1)]
+    public void From_feature_level_2_schedule_changes_are_evicted_from_the_namespace_with_the_most(int level, int kept)
+    {
+        using var cluster = new NearLimitEngine(level);
+        cluster.PutSchedule("quiet");
+        cluster.Apply(new PutNamespace("busy", true), NewSchedule("busy", "a"));
+        cluster.FillChanges(Limits.MaxScheduleChangesPerCluster);
+
+        cluster.Apply(NewSchedule("busy", "b"));
+
+        Assert.Equal(kept, cluster.ListScheduleChanges().Count);
+    }
+
+    [Fact]
+    public void Closed_sessions_are_evicted_from_the_namespace_with_the_most_also_after_a_restore()
+    {
+        using var cluster = CreateCluster("busy");
+        var (quiet, reused) = (new SessionId(1, 1), new SessionId(2, 1));
+        cluster.Apply(new ExpireSession(1, []), Open("default", reused.Low), new ExpireSession(2, []));
+
+        foreach (var chunk in Enumerable.Range(1, Limits.MaxClosedSessions).Chunk(1_000))
+        {
+            cluster.Apply([.. chunk.SelectMany(
+                static i => new Command[] { Open("busy", (ulong)i), new ExpireSession((uint)i + 2, []) })]);
+        }
+
+        using var restored = SnapshotBytes.Of(cluster.Engine).Restore(cluster.Store);
+        Assert.All([cluster.Engine, restored], engine => Assert.Equal(
+            (true, false),
+            (engine.Sessions.TryFindNumber(quiet, out _), engine.Sessions.TryFindNumber(reused, out _))));
+    }
+
+    private static long[] ListEventNumbers(NearLimitEngine cluster) =>
+        [.. cluster.Engine.Cluster.ListAuditEvents("", long.MaxValue, int.MaxValue)
+            .Select(static row => row.EventNumber)];
+
     private static PutSchedules NewSchedule(string ns, string name) =>
         new(ns, ["q"], [new ScheduleSpec { Name = Encoding.UTF8.GetBytes(name), IsPaused = true }]);
 

@@ -11,10 +11,10 @@ internal sealed class NearLimitEngine : IDisposable
 {
     private readonly JobEngine _engine;
 
-    public NearLimitEngine()
+    public NearLimitEngine(int featureLevel = FeatureLevels.Version1)
     {
         _engine = new JobEngine(Store);
-        Apply(ModelCheckedEngine.Genesis);
+        Apply(ModelCheckedEngine.Genesis with { Level = featureLevel });
         Apply(new OpenSession(new SessionId(1, 1), "default", ["q"], Limits.MaxSessionTtlMs, "worker"));
     }
 
@@ -33,6 +33,9 @@ internal sealed class NearLimitEngine : IDisposable
     public WaitTable Waits => State.Waits;
 
     public long ClockMs { get; set; }
+
+    /// <summary>The caller of the next commands.</summary>
+    public string Caller { get; set; } = "";
 
     public long LiveJobs
     {
@@ -146,6 +149,7 @@ internal sealed class NearLimitEngine : IDisposable
             new EntryHeader(_engine.LastAppliedIndex + 1, 1, ClockMs, 1)
             {
                 ClockRewindCount = (byte)_engine.Clock.RewindCount,
+                Callers = Array.ConvertAll(commands, _ => Caller),
             },
             commands, results, Effects);
         return results[^1];
