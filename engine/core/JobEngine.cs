@@ -42,7 +42,8 @@ public sealed partial class JobEngine : IDisposable
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
         _waitHandler = new WaitHandler(entry, runs, waits, pins, transitions);
         QueueCommands = new QueueCommands(
-            entry, queues, ready, bulk, state.AppBuilds, batches, state.Tokens, state.Settings, keySettings);
+            entry, queues, ready, bulk, state.AppBuilds, batches, state.Tokens, state.Settings, keySettings, waits,
+            savedStates);
         JobMutationHandler = new JobMutationHandler(
             entry, runs, queues, ready, history, batches, keyVersions, waits, pins, savedStates, transitions, lookup,
             uniqueKeys, scheduleRuns);

@@ -10,7 +10,9 @@ internal sealed class QueueCommands(
     BatchTable batches,
     TokenTable tokens,
     ClusterSettings settings,
-    KeySettingsTable keySettings)
+    KeySettingsTable keySettings,
+    WaitTable waits,
+    SavedStateTable savedStates)
 {
     public Result Put(PutNamespace put)
     {
@@ -129,7 +131,7 @@ internal sealed class QueueCommands(
     }
 
     /// <summary>
-    /// Deletes a namespace. If one log entry cannot delete all its queues and batches, returns
+    /// Deletes a namespace. If one log entry cannot delete everything in it, returns
     /// <see cref="ResultCode.Partial"/>, and the command must be proposed again to continue.
     /// </summary>
     public Result Delete(DeleteNamespace delete)
@@ -159,7 +161,9 @@ internal sealed class QueueCommands(
             Invariant.Holds(code == ResultCode.Done);
         }
 
-        if (!batches.TryRemoveAllInNamespace(ns.Number))
+        // Dead jobs keep their waits and saved state, but nobody can requeue or delete them without the namespace.
+        if (!waits.TryRemoveAllInNamespace(ns.Number) || !savedStates.TryRemoveAllInNamespace(ns.Number)
+            || !batches.TryRemoveAllInNamespace(ns.Number))
         {
             return Result.FromCode(ResultCode.Partial);
         }

@@ -9,6 +9,8 @@ namespace Sched.Engine;
 internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, WaitTable waits, PinTable pins)
     : ISnapshotPart
 {
+    private readonly SortedSet<(uint Namespace, long Seq)> _seqsByNamespace = [];
+
     // Immutable, so that a snapshot copies nothing.
     private ImmutableSortedDictionary<long, SavedStateView> _rowsBySeq =
         ImmutableSortedDictionary<long, SavedStateView>.Empty;
@@ -64,6 +66,22 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
         }
     }
 
+    /// <summary>Removes the rows of a namespace. Returns false if the entry's budget ran out first.</summary>
+    public bool TryRemoveAllInNamespace(uint ns)
+    {
+        while (_seqsByNamespace.GetViewBetween((ns, 0), (ns, long.MaxValue)).Min.Seq is > 0 and var seq)
+        {
+            if (!entry.TrySpendWorkUnits(Limits.WorkUnitsPerOutcome))
+            {
+                return false;
+            }
+
+            Remove(seq);
+        }
+
+        return true;
+    }
+
     /// <summary>Resets a run's suspension count along with its attempts. The run must not be suspended.</summary>
     /// <param name="startsOver">Whether to also discard the state, the children and the last suspension.</param>
     public void OnRequeued(long seq, bool startsOver)
@@ -111,6 +129,7 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
         var ns = queues.GetNamespace(row.NamespaceNumber);
         ns.ResumeBytes += sign * row.QuotaBytes;
         ns.SavedStateCount += sign;
+        _ = sign > 0 ? _seqsByNamespace.Add((ns.Number, row.RunSeq)) : _seqsByNamespace.Remove((ns.Number, row.RunSeq));
     }
 
     private void UnpinChildren(SavedStateView row)

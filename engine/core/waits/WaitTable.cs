@@ -10,6 +10,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
 {
     private readonly SortedDictionary<long, WaitView> _parentsByRun = [];
     private readonly SortedDictionary<long, WaitView> _suspensionsByRun = [];
+    private readonly SortedSet<(uint Namespace, long Number)> _numbersByNamespace = [];
     private readonly WaitIndex _index = new();
 
     // Immutable, so that a snapshot does not copy it.
@@ -125,6 +126,22 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
         RemoveSuspension(seq);
     }
 
+    /// <summary>Removes the waits of a namespace. Returns false if the entry's budget ran out first.</summary>
+    public bool TryRemoveAllInNamespace(uint ns)
+    {
+        while (_numbersByNamespace.GetViewBetween((ns, 0), (ns, long.MaxValue)).Min.Number is > 0 and var number)
+        {
+            if (!entry.TrySpendWorkUnits(Limits.WorkUnitsPerOutcome))
+            {
+                return false;
+            }
+
+            Remove(_waitsByNumber[number]);
+        }
+
+        return true;
+    }
+
     private void Remove(WaitView? wait)
     {
         if (wait is not null)
@@ -161,6 +178,8 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
         _index.Update(old, current);
         if (old is null || current is null)
         {
+            var key = (wait.NamespaceNumber, wait.Number);
+            _ = old is null ? _numbersByNamespace.Add(key) : _numbersByNamespace.Remove(key);
             CountTargets(wait, old is null ? 1 : -1);
         }
     }

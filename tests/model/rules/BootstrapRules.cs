@@ -251,6 +251,7 @@ internal sealed class BootstrapRules(ModelState state)
         if (isEmpty)
         {
             state.Namespaces.Remove(delete.Name);
+            state.Waits.Holders.Where(run => run.Queue.Namespace == delete.Name).ToList().ForEach(state.Waits.Forget);
             state.RemoveBatches(batch => batch.Namespace == delete.Name);
             space.IsDeleted = true;
         }

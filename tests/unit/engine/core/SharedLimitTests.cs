@@ -152,6 +152,32 @@ public sealed class SharedLimitTests
             (engine.Sessions.TryFindNumber(quiet, out _), engine.Sessions.TryFindNumber(reused, out _))));
     }
 
+    [Fact]
+    public void Deleting_a_namespace_frees_the_saved_states_and_references_of_its_dead_jobs()
+    {
+        const int Count = 1_000;
+        using var cluster = CreateCluster("old");
+        cluster.Apply(Open("old", 1), new SubmitJobs("old", ["q"], [default]));
+        cluster.Apply(new SubmitJobs("old", ["q"], [.. Enumerable.Repeat(WaitJobs.After(1), Count)]));
+        while (cluster.Apply(new GrantLeases(2, 1, 1, long.MaxValue)).ReturnValue > 0)
+        {
+            var block = cluster.Effects.GrantedLeases[0];
+            var seq = block.Runs[0].Seq;
+            var ack = new AckItem(seq, block.FirstToken, seq == 1 ? AckType.Success : AckType.Fail, default);
+            cluster.Apply(
+                new SaveState(new LeaseRef(2, seq, block.FirstToken), 1, default, ""),
+                new AckRuns(2, default, 0, default, [ack]));
+        }
+
+        cluster.Apply(new ExpireSession(2, []));
+        Assert.Equal((Count, 2L * Count), (cluster.SavedStates.Count, cluster.Waits.ReferenceCount));
+
+        Assert.Equal(ResultCode.Partial, cluster.Apply(new DeleteNamespace("old")).Code);
+        Assert.Equal(ResultCode.Done, cluster.Apply(new DeleteNamespace("old")).Code);
+
+        Assert.Equal((0, 0L), (cluster.SavedStates.Count, cluster.Waits.ReferenceCount));
+    }
+
     private static long[] ListEventNumbers(NearLimitEngine cluster) =>
         [.. cluster.Engine.Cluster.ListAuditEvents("", long.MaxValue, int.MaxValue)
             .Select(static row => row.EventNumber)];
