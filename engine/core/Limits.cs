@@ -260,6 +260,16 @@ public static class Limits
     public const int MaxRetainedBatchesPerNamespace = 1_000_000;
 
     /// <summary>
+    /// The number of batches that a namespace may retain for each job of its job quota. Any byte quota also allows this
+    /// many.
+    /// </summary>
+    public const int BatchQuotaPerJob = 10;
+
+    /// <summary>The bytes of a namespace's byte quota that allow it to retain one batch.</summary>
+    /// <remarks>This is about the batch's memory. Batches do not reduce the bytes that are left for jobs.</remarks>
+    public const int QuotaBytesPerBatch = 1_024;
+
+    /// <summary>
     /// The maximum number of jobs in a batch. A batch keeps all its job IDs on disk, and no quota covers that space.
     /// </summary>
     public const int MaxJobsPerBatch = 10_000_000;

@@ -34,6 +34,11 @@ internal sealed class NamespaceErrors(string ns, Func<NamespaceLimits> readLimit
             $"versions of keys and schedules (each expires after a day; a job quota allows {Limits.VersionQuotaPerJob} "
                 + "per job)",
             Quotas.MaxRetainedKeyVersions),
+        ResultCode.BatchQuota => QuotaExceeded(
+            Quotas.MaxRetainedBatches == Quotas.Jobs * Limits.BatchQuotaPerJob ? "jobs" : "bytes",
+            $"batches (a finished batch counts until it expires; the quotas allow {Limits.BatchQuotaPerJob} per job "
+                + $"and one per {Limits.QuotaBytesPerBatch:N0} bytes)",
+            Quotas.MaxRetainedBatches),
         ResultCode.KeyOverrideQuotaExceeded => QuotaExceeded(
             "key_overrides",
             $"keys with an override or a pause (the cluster allows {Limits.MaxKeySettings:N0}, or "

@@ -119,6 +119,12 @@ internal sealed class BatchHandler(
             return Result.FromCode(capacity);
         }
 
+        if (entry.FeatureLevel >= FeatureLevels.Version1
+            && batches.Index.CountInNamespace(ns.Number) >= ns.Quotas.MaxRetainedBatches)
+        {
+            return Result.FromCode(ResultCode.BatchQuota);
+        }
+
         // From here on the command cannot fail.
         ns.ChargeSubmitRate(entry.SteadyMs);
         var record = new JobRecord

@@ -211,4 +211,7 @@ public enum ResultCode : byte
 
     /// <summary>The job has a key in an ordered queue, and the move is not forced.</summary>
     MoveBreaksOrder = 72,
+
+    /// <summary>The namespace has reached <see cref="NamespaceLimits.MaxRetainedBatches"/>.</summary>
+    BatchQuota = 73,
 }

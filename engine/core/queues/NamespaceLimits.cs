@@ -26,6 +26,10 @@ public readonly record struct NamespaceLimits(
     public long MaxRetainedKeyVersions =>
         Jobs == Limits.MaxLiveJobs ? Limits.DefaultVersionQuota : Jobs * Limits.VersionQuotaPerJob;
 
+    /// <summary>The number of retained batches from which only a schedule's run can open another batch.</summary>
+    public long MaxRetainedBatches => Math.Min(
+        Jobs * Limits.BatchQuotaPerJob, Math.Max(PayloadBytes / Limits.QuotaBytesPerBatch, Limits.BatchQuotaPerJob));
+
     public Rate SubmitRate => SubmitsPerSecond == Limits.MaxJobsPerRatePeriod
         ? default
         : new Rate((int)SubmitsPerSecond, 1_000, (int)SubmitsPerSecond);

@@ -73,6 +73,13 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
         var capacity = result.Code == ResultCode.SubmitQuota && space.Submits.Rule.IsSet
             ? ResultCode.SubmitQuota
             : space.CapacityFor(batch.Wants.Count, batch.Wants.Sum(batch.BytesOf), state);
+        var retained = state.Batches.Count(other => other.Namespace == batch.Namespace);
+        if (capacity == ResultCode.Done && state.FeatureLevel >= 2 && retained >= 10
+            && (retained >= 10 * space.Limits.Jobs || (retained + 1) * 1_024L > space.Limits.PayloadBytes))
+        {
+            capacity = ResultCode.BatchQuota;
+        }
+
         Expect.Code(result, capacity);
         if (capacity != ResultCode.Done)
         {

@@ -61,7 +61,8 @@ internal static class LimitReference
             .. In(typeof(OccurrenceHistory), nameof(OccurrenceHistory.MaxRecentOccurrences))]),
         ("Calendars", InEngine(nameof(MaxCalendarBytes), nameof(MaxCalendarsPerNamespace), nameof(MaxCalendars))),
         ("Batches", InEngine(
-            nameof(MaxJobsPerBatch), nameof(MaxLiveBatchesPerNamespace), nameof(MaxRetainedBatchesPerNamespace))),
+            nameof(MaxJobsPerBatch), nameof(MaxLiveBatchesPerNamespace), nameof(MaxRetainedBatchesPerNamespace),
+            nameof(BatchQuotaPerJob), nameof(QuotaBytesPerBatch))),
         ("Saved state, dependencies and suspensions", InEngine(
             nameof(MaxSavedStateBytes), nameof(MaxSavedStates), nameof(MaxWaitReferences),
             nameof(MaxWaitTargets), nameof(MaxChildrenPerJob),

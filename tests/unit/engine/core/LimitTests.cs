@@ -140,6 +140,17 @@ public sealed partial class LimitTests
             InGroup(cluster => Enumerable.Range(1, (int)n).All(i => cluster.Apply(
             new OpenBatch("default", new NewJob { Id = BitConverter.GetBytes(i) })).Code == ResultCode.Done)),
         [nameof(Limits.MaxRetainedBatchesPerNamespace)] = n => InGroup(cluster => cluster.FinishBatches((int)n)),
+        [nameof(Limits.BatchQuotaPerJob)] = n => InGroup(cluster =>
+        {
+            cluster.Apply(new PutNamespace("default", null) { Limits = new NamespaceLimits(Jobs: 1) });
+            return cluster.FinishBatches((int)n);
+        }),
+        [nameof(Limits.QuotaBytesPerBatch)] = n => InGroup(cluster =>
+        {
+            var limits = new NamespaceLimits(PayloadBytes: (20 * n) - 1);
+            cluster.Apply(new PutNamespace("default", null) { Limits = limits });
+            return !cluster.FinishBatches(20);
+        }),
         [nameof(Limits.MaxJobsPerBatch)] = n => InGroup(cluster =>
         {
             cluster.OpenBatch("b", members: n - 1);

@@ -178,6 +178,35 @@ public sealed class SharedLimitTests
         Assert.Equal((0, 0L), (cluster.SavedStates.Count, cluster.Waits.ReferenceCount));
     }
 
+    [Theory]
+    [InlineData(FeatureLevels.Initial, ResultCode.Done)]
+    [InlineData(FeatureLevels.Version1, ResultCode.BatchQuota)]
+    public void From_feature_level_2_finished_batches_use_quota_until_they_expire(int level, ResultCode expected)
+    {
+        using var cluster = new NearLimitEngine(level);
+        cluster.Apply(new PutNamespace("default", null) { Limits = new NamespaceLimits(Jobs: 1) });
+        cluster.FinishBatches(Limits.BatchQuotaPerJob);
+        cluster.ClockMs += (24 * 3_600_000) - 1;
+
+        Assert.Equal(ResultCode.Duplicate, cluster.Apply(OpenBatch("batch-0")).Code);
+        Assert.Equal(expected, cluster.Apply(OpenBatch("early")).Code);
+        cluster.ClockMs++;
+        Assert.Equal(ResultCode.Done, cluster.Apply(OpenBatch("late")).Code);
+    }
+
+    [Fact]
+    public void A_schedule_run_opens_its_batch_beyond_the_quota()
+    {
+        using var cluster = new NearLimitEngine();
+        cluster.Apply(new PutNamespace("default", null) { Limits = new NamespaceLimits(Jobs: 1) });
+        cluster.FinishBatches(Limits.BatchQuotaPerJob);
+        var run = cluster.Occur(ScheduleOverlap.AllowAll, 1, OccurrenceKind.OnTime).LiveRunSeqs[0];
+
+        Assert.Equal(ResultCode.Done, cluster.Apply(OpenBatch("run") with { Run = run }).Code);
+    }
+
+    private static OpenBatch OpenBatch(string name) => new("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) });
+
     private static long[] ListEventNumbers(NearLimitEngine cluster) =>
         [.. cluster.Engine.Cluster.ListAuditEvents("", long.MaxValue, int.MaxValue)
             .Select(static row => row.EventNumber)];

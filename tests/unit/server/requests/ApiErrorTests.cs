@@ -61,6 +61,7 @@ public sealed class ApiErrorTests
     [InlineData(ResultCode.PayloadQuota, "bytes", "8 bytes")]
     [InlineData(ResultCode.SubmitQuota, "submits", "9")]
     [InlineData(ResultCode.VersionQuota, "jobs", "700 versions")]
+    [InlineData(ResultCode.BatchQuota, "bytes", "10 batches")]
     public void A_quota_error_includes_the_limit_and_the_command_that_raises_it(
         ResultCode code, string limit, string text)
     {
