@@ -295,6 +295,13 @@ public sealed record ScheduleView(long Seq, long Revision, uint NamespaceNumber,
     public IReadOnlyList<long> CountsByOutcome { get; init; } = [];
 }
 
+/// <summary>Locates a schedule's definition in the store.</summary>
+/// <param name="Seq">The schedule's ID.</param>
+/// <param name="Revision">Sequence number of the record that holds the definition.</param>
+/// <param name="NamespaceNumber">The namespace.</param>
+/// <param name="IsBackfill">Whether the schedule is a backfill.</param>
+public readonly record struct ScheduleRef(long Seq, long Revision, uint NamespaceNumber, bool IsBackfill);
+
 /// <summary>A schedule that has gone too long without a successful run.</summary>
 /// <param name="Revision">Sequence number of the record that holds the schedule's name.</param>
 /// <param name="NamespaceNumber">The namespace.</param>

@@ -25,12 +25,11 @@ internal sealed class ScheduleNames(Replica node)
             }
         }
 
-        foreach (var record in unknown.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. unknown]))
+        var read = await node.RecordReader.SelectJobsAsync(
+            unknown, static record => record.Seq > 0 ? Encoding.UTF8.GetString(record.Id.Span) : "");
+        foreach (var (revision, name) in read.Where(static each => each.Value.Length > 0))
         {
-            if (record.Seq > 0)
-            {
-                found.Add(record.Seq, Encoding.UTF8.GetString(record.Id.Span));
-            }
+            found.Add(revision, name);
         }
 
         return _cachedNameByRevision = found;

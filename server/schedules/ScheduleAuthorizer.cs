@@ -12,6 +12,7 @@ namespace Sched.Server.Schedules;
 internal sealed class ScheduleAuthorizer(Replica node)
 {
     private readonly ScheduleLookup _scheduleLookup = new(node);
+    private readonly ScheduleSetIndex _setIndex = new(node);
 
     /// <summary>Reads a schedule that the caller may access. The node's state must be up to date.</summary>
     /// <param name="caller">The caller.</param>
@@ -85,15 +86,22 @@ internal sealed class ScheduleAuthorizer(Replica node)
             return null;
         }
 
-        await foreach (var (revision, spec) in _scheduleLookup.ReadAllAsync(ns, token))
-        {
-            if (GetSetName(spec) == set && !caller.IsOwner(GetOwnerId(in revision)))
-            {
-                return AuthErrors.ScheduleSetNotOwned(set);
-            }
-        }
+        var members = await _setIndex.ListMembersAsync(ns, set, token);
+        return members.TrueForAll(member => caller.IsOwner(member.OwnerId))
+            ? null
+            : AuthErrors.ScheduleSetNotOwned(set);
+    }
 
-        return null;
+    /// <summary>The names of a set's schedules that the caller may see, without backfills.</summary>
+    public async Task<List<string>> ListVisibleNamesAsync(Caller caller, string ns, string set, CancellationToken token)
+    {
+        var members = await _setIndex.ListMembersAsync(ns, set, token);
+        var seesAll = !caller.IsLimitedToOwnJobs || OwnsSet(caller, ns, set);
+        return
+        [
+            .. members.Where(member => !member.IsBackfill && (seesAll || caller.IsOwner(member.OwnerId)))
+                .Select(static member => member.Name),
+        ];
     }
 
     /// <summary>

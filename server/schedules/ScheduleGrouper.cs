@@ -73,12 +73,12 @@ internal sealed class ScheduleGrouper(Replica node)
     {
         string[] types = [.. views.Select(view => _jobTypeByRevision.GetValueOrDefault(view.Revision, ""))];
         int[] missing = [.. Enumerable.Range(0, types.Length).Where(i => types[i].Length == 0)];
-        var records = missing.Length == 0
-            ? []
-            : await node.RecordReader.ReadJobsAsync(Array.ConvertAll(missing, i => views[i].Revision));
-        foreach (var (i, record) in missing.Zip(records).Where(static each => each.Second.ScheduleTemplate is not null))
+        var read = await node.RecordReader.SelectJobsAsync(
+            missing.Select(i => views[i].Revision),
+            static record => record.ScheduleTemplate is null ? "" : JobBody.Read(record.Spec.Body).Type);
+        foreach (var i in missing.Where(i => read[views[i].Revision].Length > 0))
         {
-            types[i] = CacheJobType(views[i].Revision, JobBody.Read(record.Spec.Body).Type);
+            types[i] = CacheJobType(views[i].Revision, read[views[i].Revision]);
         }
 
         return types;

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using Sched.Engine;
 using Sched.Server.Auth;
@@ -34,40 +33,61 @@ internal sealed class ScheduleLookup(Replica node)
     public bool CanSubmitToQueue(string ns, string queue) => node.Host.Read(
         engine => engine.Namespaces.TryGetNumber(ns, out var number) && engine.Queues.CanSubmitTo(number, queue));
 
-    /// <summary>Reads the stored records and definitions of all schedules.</summary>
+    /// <summary>Lists schedules in chunks, without reading the store. A chunk is valid until the next one.</summary>
     /// <param name="ns">Null for all namespaces.</param>
-    public async IAsyncEnumerable<(JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync(
-        string? ns = null, [EnumeratorCancellation] CancellationToken token = default)
+    public async IAsyncEnumerable<IReadOnlyList<ScheduleRef>> ScanAsync(string? ns)
     {
-        var position = 0;
+        var (position, chunk) = (0, new List<ScheduleRef>());
         do
         {
-            token.ThrowIfCancellationRequested();
-            var views = new List<ScheduleView>();
-            position = node.Host.Read(engine => engine.Schedules.List(
-                ns is null ? null : RequestDefaults.GetNamespaceId(engine, ns), ScheduleFilter.All, position,
-                MaxSchedulesPerScan, views));
-            var revisions = await node.RecordReader.ReadJobsAsync([.. views.Select(static view => view.Revision)]);
-            foreach (var (view, read) in views.Zip(revisions))
+            chunk.Clear();
+            position = node.Host.Read(engine => engine.Schedules.ListRefs(
+                ns is null ? null : RequestDefaults.GetNamespaceId(engine, ns), position, TableSlotsPerLock, chunk));
+            yield return chunk;
+            await Task.Yield();
+        }
+        while (position != 0);
+    }
+
+    /// <summary>Reads the records and definitions of the schedules that still exist, a few at a time.</summary>
+    public async IAsyncEnumerable<(ScheduleRef Schedule, JobRecord Revision, ScheduleSpec Spec)> ReadAsync(
+        IEnumerable<ScheduleRef> schedules)
+    {
+        foreach (var chunk in schedules.Chunk(SchedulesPerRead))
+        {
+            var revisions = await node.RecordReader.ReadJobsAsync([.. chunk.Select(static each => each.Revision)]);
+            foreach (var (schedule, read) in chunk.Zip(revisions))
             {
                 var revision = read.ScheduleTemplate is not null
                     ? read
-                    : (await ReadCurrentRevisionAsync(() => node.Host.Read(engine => engine.Schedules.Find(view.Seq))))
-                        ?.Revision;
+                    : (await ReadCurrentRevisionAsync(
+                        () => node.Host.Read(engine => engine.Schedules.Find(schedule.Seq))))?.Revision;
                 if (revision?.ScheduleTemplate is { } template)
                 {
-                    yield return (revision.Value, ScheduleSpec.Parser.ParseFrom(template.Definition.Span));
+                    yield return (schedule, revision.Value, ScheduleSpec.Parser.ParseFrom(template.Definition.Span));
                 }
             }
         }
-        while (position != 0);
+    }
+
+    /// <summary>Reads the schedules of all namespaces that pass a filter, which is called lazily.</summary>
+    public async IAsyncEnumerable<(ScheduleRef Schedule, JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync(
+        Func<ScheduleRef, bool> filter)
+    {
+        await foreach (var chunk in ScanAsync(ns: null))
+        {
+            await foreach (var read in ReadAsync(chunk.Where(filter)))
+            {
+                yield return read;
+            }
+        }
     }
 
     /// <summary>Returns the subset of the given zones that schedules use.</summary>
     public async Task<string[]> FindTimeZonesInUseAsync(IReadOnlySet<string> zones)
     {
         var used = new SortedSet<string>(StringComparer.Ordinal);
-        await foreach (var (_, spec) in ReadAllAsync())
+        await foreach (var (_, _, spec) in ReadAllAsync(static _ => true))
         {
             if (zones.Contains(spec.Times.TimeZone))
             {

@@ -66,6 +66,27 @@ public sealed class ScheduleQueries
         return end < _schedules.SlotCount ? end : 0;
     }
 
+    /// <summary>Like <see cref="List"/>, but much cheaper, because it creates no views.</summary>
+    /// <param name="ns">A namespace; null for all.</param>
+    /// <param name="fromSlot">The position to start at.</param>
+    /// <param name="maxScanned">How many slots to scan.</param>
+    /// <param name="into">Receives the schedules.</param>
+    /// <returns>The position to continue from; 0 at the end.</returns>
+    public int ListRefs(uint? ns, int fromSlot, int maxScanned, List<ScheduleRef> into)
+    {
+        var end = (int)Math.Min(_schedules.SlotCount, (long)fromSlot + maxScanned);
+        foreach (var slot in _schedules.ListUsedSlots(fromSlot, end))
+        {
+            ref readonly var row = ref _schedules.PeekRow(slot);
+            if (row.NamespaceId == (ns ?? row.NamespaceId))
+            {
+                into.Add(new ScheduleRef(row.ScheduleId, row.Revision, row.NamespaceId, row.IsBackfill));
+            }
+        }
+
+        return end < _schedules.SlotCount ? end : 0;
+    }
+
     /// <summary>
     /// Lists schedules that have gone too long without a successful run, in the order of their slots in the schedule
     /// table.

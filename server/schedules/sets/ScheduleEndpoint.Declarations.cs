@@ -1,4 +1,3 @@
-using System.Text;
 using Grpc.Core;
 using Sched.Engine;
 using Sched.V1;
@@ -143,36 +142,6 @@ internal sealed partial class ScheduleEndpoint
                 ScheduleSetRules.RecordStepResult(result, changed, outcome);
             }
         }
-    }
-
-    /// <summary>The names of the set's schedules that the caller may see. Empty for a partial request.</summary>
-    private async Task<List<string>> ListSetScheduleNamesAsync(
-        ApplyScheduleSetRequest request, ServerCallContext context)
-    {
-        var caller = Caller.FromContext(context);
-        var names = new List<string>();
-        if (request.Partial || request.Set.Length == 0)
-        {
-            return names;
-        }
-
-        await foreach (var (revision, spec)
-            in _scheduleLookup.ReadAllAsync(request.Namespace, context.CancellationToken))
-        {
-            if (spec.Set != request.Set)
-            {
-                continue;
-            }
-
-            var name = Encoding.UTF8.GetString(revision.Id.Span);
-            if (_authorizer.CanSee(caller, request.Namespace, in revision)
-                && _scheduleLookup.FindScheduleView(request.Namespace, name) is { IsBackfill: false })
-            {
-                names.Add(name);
-            }
-        }
-
-        return names;
     }
 
     /// <summary>Returns an error unless the schedule is in the set and the caller may see it.</summary>

@@ -198,7 +198,10 @@ internal sealed partial class ScheduleEndpoint
             }
         }
 
-        var namesInSet = isRetry ? [] : await ListSetScheduleNamesAsync(request, context);
+        var namesInSet = isRetry || request.Partial || request.Set.Length == 0
+            ? []
+            : await _authorizer.ListVisibleNamesAsync(
+                Caller.FromContext(context), request.Namespace, request.Set, context.CancellationToken);
         response.PreviousSize = namesInSet.Count;
         response.Schedules.Add(await PutDeclaredSchedulesAsync(request, applied, isRetry, context));
         var mayPrune = response.Schedules.All(static schedule => schedule.Error is null);
