@@ -20,7 +20,13 @@ internal sealed class AuditLogReader(Replica node)
         ListAuditRequest request, SearchCursor cursor, int pageSize, long epochUnixMs, Principal principal)
     {
         var page = new ListAuditResponse();
-        var (found, next) = await FindPageSourcesAsync(request.Namespace, cursor, pageSize);
+
+        // A token for one namespace does not page through the events of the others, which would reveal their number.
+        var ns = request.Namespace.Length == 0 && principal.Namespaces.ToArray() is [var only]
+            && node.Host.Read(engine => engine.Namespaces.TryGetNumber(only, out _))
+            ? only
+            : request.Namespace;
+        var (found, next) = await FindPageSourcesAsync(ns, cursor, pageSize);
         var changes = new List<AuditEvent>();
         foreach (var chunk in found.Chunk(RecordsPerChunk))
         {

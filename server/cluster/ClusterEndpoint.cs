@@ -249,17 +249,18 @@ internal sealed partial class ClusterEndpoint(
     public override Task<ListAuditResponse> ListAudit(ListAuditRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
+            var principal = Caller.FromContext(context).Principal;
             ThrowIf(request.Namespace.Length == 0
                 ? null
-                : FieldValidator.ValidateNamespace("namespace", request.Namespace));
+                : FieldValidator.ValidateNamespace("namespace", request.Namespace) ?? MethodPermissions.Authorize(
+                    new Access { RequiredRole = V1.Role.Read }, principal, request.Namespace));
             ThrowIf(FieldValidator.ValidateTime("since", request.Since));
             var (pageSize, cursor) =
                 (RequestDefaults.PageSizeOrDefault(request.PageSize),
                 RequestDefaults.ParsePageToken(request.PageToken));
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            return await _auditReader.ListEventsAsync(
-                request, cursor, pageSize, epoch, Caller.FromContext(context).Principal);
+            return await _auditReader.ListEventsAsync(request, cursor, pageSize, epoch, principal);
         });
 
     private static void ThrowIfConfirmedTimeDiffers(Timestamp confirmed, long agreedUnixMs) => ThrowIf(

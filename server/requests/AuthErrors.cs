@@ -59,6 +59,15 @@ internal static class AuthErrors
         + $"{ShellCommand.Quote(ns)} --queue {ShellCommand.Quote(queue)}.",
         ("role", "work"), ("namespace", ns), ("queue", queue));
 
+    /// <summary>Like <see cref="QueueNotPermitted"/>, but never reveals another namespace's names.</summary>
+    public static ApiError SessionNotPermitted(Principal principal, string ns, string queue) =>
+        principal.CanSeeNamespace(ns)
+            ? QueueNotPermitted(principal.Name, ns, queue)
+            : new ApiError(
+                StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
+                $"The token '{principal.Name}' cannot use a session of another namespace. Open a new session.",
+                ("role", "work"));
+
     public static ApiError KeysNotPermitted(string name, string ns, string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"The token '{name}' cannot manage the keys of queue '{queue}' in namespace '{ns}', because it cannot lease "

@@ -123,8 +123,8 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     // request.
     private void ThrowIfSessionQueueDiffers(WorkerHello hello) => ApiErrors.ThrowIf(
         hello.NewSessionId is { } id
-        && node.GetSessionQueues(id).Except([(hello.Namespace, hello.Queues[0])]).ToArray() is [var (_, queue), ..]
-            ? ApiErrors.InvalidField("session", $"it polls queue '{queue}'. Use a different UUID for each queue.")
+        && node.GetSessionQueues(id).Except([(hello.Namespace, hello.Queues[0])]).Any()
+            ? ApiErrors.InvalidField("session", "it polls another queue. Use a different UUID for each queue.")
             : null);
 
     // Waits for jobs, sending keepalives so that the session does not expire.

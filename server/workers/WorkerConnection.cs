@@ -169,7 +169,7 @@ internal sealed partial class WorkerConnection(
             ?? hello.Queues.Select(queue => (Space: ns, Queue: queue))
                 .Concat(GetResumedSessionQueues(hello.ResumeSession))
                 .Where(wanted => !principal.CanLeaseFromQueue(wanted.Space, wanted.Queue))
-                .Select(wanted => AuthErrors.QueueNotPermitted(principal.Name, wanted.Space, wanted.Queue))
+                .Select(wanted => AuthErrors.SessionNotPermitted(principal, wanted.Space, wanted.Queue))
                 .FirstOrDefault();
     }
 

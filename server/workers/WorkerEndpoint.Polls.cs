@@ -152,7 +152,7 @@ internal sealed partial class WorkerEndpoint
 
     private ApiError? Validate(SessionId session, Principal principal) => node.GetSessionQueues(session)
         .Where(own => !principal.CanLeaseFromQueue(own.Space, own.Queue))
-        .Select(own => AuthErrors.QueueNotPermitted(principal.Name, own.Space, own.Queue))
+        .Select(own => AuthErrors.SessionNotPermitted(principal, own.Space, own.Queue))
         .FirstOrDefault();
 
     private static AckItem ToAckItem(AckLeaseRequest request, LeaseHandle lease)
