@@ -232,8 +232,8 @@ public static class ErrorReasons
     public const string ClusterPaused = "CLUSTER_PAUSED";
 
     /// <summary>
-    /// The namespace has reached its quota of queues, schedules, unfinished jobs, bytes, key overrides or submissions
-    /// per second. Metadata: <c>limit</c>, <c>namespace</c>.
+    /// The namespace has reached its quota of queues, schedules, unfinished jobs, bytes, batches, key overrides or
+    /// submissions per second. Metadata: <c>limit</c>, <c>namespace</c>.
     /// </summary>
     public const string QuotaExceeded = "QUOTA_EXCEEDED";
 

@@ -115,7 +115,7 @@ public sealed class SharedLimitTests
             cluster.Apply(new RecordAuditEvent(AuditAction.AuthFailed, ""));
         }
 
-        Assert.Equal([5, 2, 1], ListEventNumbers(cluster)[^3..]);
+        Assert.Equal([5L, 2L, 1L], ListEventNumbers(cluster)[^3..]);
     }
 
     [Theory]
@@ -159,16 +159,19 @@ public sealed class SharedLimitTests
         using var cluster = CreateCluster("old");
         cluster.Apply(Open("old", 1), new SubmitJobs("old", ["q"], [default]));
         cluster.Apply(new SubmitJobs("old", ["q"], [.. Enumerable.Repeat(WaitJobs.After(1), Count)]));
-        while (cluster.Apply(new GrantLeases(2, 1, 1, long.MaxValue)).ReturnValue > 0)
+        cluster.Apply(new GrantLeases(2, 1, 1, long.MaxValue));
+        var success = new AckItem(1, cluster.Effects.GrantedLeases[0].FirstToken, AckType.Success, default);
+        cluster.Apply(new AckRuns(2, default, 0, default, [success]));
+        var leases = new List<LeaseRef>();
+        while (cluster.Apply(new GrantLeases(2, Count, Count, long.MaxValue)).ReturnValue > 0)
         {
-            var block = cluster.Effects.GrantedLeases[0];
-            var seq = block.Runs[0].Seq;
-            var ack = new AckItem(seq, block.FirstToken, seq == 1 ? AckType.Success : AckType.Fail, default);
-            cluster.Apply(
-                new SaveState(new LeaseRef(2, seq, block.FirstToken), 1, default, ""),
-                new AckRuns(2, default, 0, default, [ack]));
+            leases.AddRange(cluster.Effects.GrantedLeases.SelectMany(static block =>
+                block.Runs.Select((run, i) => new LeaseRef(2, run.Seq, block.FirstToken.Plus(i)))));
         }
 
+        leases.ForEach(lease => cluster.Apply(
+            new SaveState(lease, 1, default, ""),
+            new AckRuns(2, default, 0, default, [new AckItem(lease.Seq, lease.Token, AckType.Fail, default)])));
         cluster.Apply(new ExpireSession(2, []));
         Assert.Equal((Count, 2L * Count), (cluster.SavedStates.Count, cluster.Waits.ReferenceCount));
 
