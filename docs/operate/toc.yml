@@ -35,6 +35,8 @@
       href: notifications.md
     - name: Dashboard and single sign-on
       href: dashboard.md
+    - name: Throttling
+      href: throttling.md
     - name: Troubleshooting
       href: troubleshooting.md
 - name: Maintain

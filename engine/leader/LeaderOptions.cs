@@ -28,14 +28,15 @@ public sealed record LeaderOptions
     public int ControlItemsPerEntry { get; init; } = 4_096;
 
     /// <summary>
-    /// The maximum number of commands queued in the control lane, which holds all commands except submits.
+    /// The maximum number of commands queued in the control lane, which holds all commands except submits. Beyond
+    /// it, a namespace can still fill its equal share.
     /// </summary>
     public int MaxQueuedControlCommands { get; init; } = 65_536;
 
     /// <summary>
-    /// The maximum total size of schedule definitions and time zone data queued in the control lane, enough for about
-    /// twelve maximum-size requests. Other commands are exempt from this limit, so large schedule changes never cause
-    /// an ack to be rejected.
+    /// The maximum total size of the commands queued in the control lane, enough for about twelve maximum-size
+    /// requests, and shared in the same way. Acks and small commands are exempt, so large changes never cause an ack to
+    /// be rejected.
     /// </summary>
     public long MaxQueuedControlBytes { get; init; } = 64L * 1024 * 1024;
 

@@ -133,12 +133,15 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     }
 
     /// <summary>Proposes a command and waits for its result.</summary>
+    /// <param name="caller">The name for the audit log.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="owner">The namespace whose turn the command takes; empty for the leader's own turn.</param>
     /// <exception cref="NotLeaderException">The command was definitely not committed.</exception>
     /// <exception cref="CommitUnknownException">It is unknown whether the command was committed.</exception>
     /// <exception cref="OverloadedException">Too many commands are queued.</exception>
     /// <exception cref="FeatureNotEnabledException">The cluster's feature level is too low.</exception>
     /// <exception cref="RequestSkippedException">The cluster previously failed to apply this request.</exception>
-    public Task<AppliedCommand> ProposeAsync(string caller, Command command)
+    public Task<AppliedCommand> ProposeAsync(string caller, Command command, string owner = "")
     {
         // Reject requests that previously failed to apply. Submits are exempt, because the API layer checks each job
         // individually.
@@ -148,7 +151,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             throw new RequestSkippedException();
         }
 
-        return _proposalLanes.ProposeAsync(caller, command);
+        return _proposalLanes.ProposeAsync(caller, command, owner);
     }
 
     /// <summary>Raises the cluster's feature level, starting with this command's entry.</summary>

@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Sched.Server.Auth;
-using Sched.Server.Jobs;
 using Sched.V1;
 using static Sched.Server.Requests.ApiErrors;
 using To = Sched.V1.NotificationChannel.ToOneofCase;
@@ -27,15 +26,15 @@ internal sealed partial class AlertEndpoint
     private static readonly TimeSpan TestNotificationTimeout = TimeSpan.FromSeconds(4);
 
     private readonly NotificationChannels _channels = new(node);
-    private readonly FairLimiter _putChannelLimiter = new(maxCalls: 1);
     private readonly DashboardSettingsStore _dashboardSettings = new(node);
+    private Task _lastChannelPut = Task.CompletedTask;
 
     /// <summary>Delivers alert notifications; null in the simulator.</summary>
     public NotificationSender? NotificationSender { get; set; }
 
     public override Task<NotificationChannel> PutNotificationChannel(
         PutNotificationChannelRequest request, ServerCallContext context) =>
-        PutChannelExclusivelyAsync(context, async () =>
+        PutChannelExclusivelyAsync(async () =>
         {
             var channel = request.Channel ?? new NotificationChannel();
             ThrowIf(FieldValidator.ValidateName("channel.name", channel.Name) ?? CheckChannel(channel));
@@ -147,9 +146,21 @@ internal sealed partial class AlertEndpoint
         });
 
     // Concurrent puts would all pass the limits on the number of channels.
-    private Task<NotificationChannel> PutChannelExclusivelyAsync(
-        ServerCallContext context, Func<Task<NotificationChannel>> put) =>
-        node.Scheduler.RunAsync(() => _putChannelLimiter.RunLimitedAsync(context, put));
+    private Task<NotificationChannel> PutChannelExclusivelyAsync(Func<Task<NotificationChannel>> put) =>
+        node.Scheduler.RunAsync(async () =>
+        {
+            var (previous, done) = (_lastChannelPut, new TaskCompletionSource());
+            _lastChannelPut = done.Task;
+            try
+            {
+                await previous;
+                return await put();
+            }
+            finally
+            {
+                done.SetResult();
+            }
+        });
 
     private static bool ContainsPemCertificate(string text)
     {

@@ -49,7 +49,7 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             var command = new SilenceAlert(new AlertKey(ns, request.Kind, request.Object), !request.Undo);
-            var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, command);
+            var applied = await node.ProposeAsync(Caller.FromContext(context), command);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, $"{request.Kind} {request.Object}".TrimEnd()));
             return new SilenceAlertResponse();
         });

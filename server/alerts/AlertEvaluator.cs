@@ -47,6 +47,10 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     // attempts sooner than an alert fires.
     private const long RateLimitAlertDurationMs = 2 * TimeSpan.MillisecondsPerMinute;
 
+    // How long a namespace counts as throttled after a request was rejected. It is shorter than the time that an alert
+    // needs to fire, so that a single burst fires none.
+    private static readonly TimeSpan ThrottledAlertDuration = TimeSpan.FromSeconds(30);
+
     // A queue does not count as failing if one of its jobs has succeeded within this time.
     private static readonly TimeSpan RecentActivityWindow = TimeSpan.FromSeconds(20);
 
@@ -105,6 +109,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             "API tokens", NodeAlerts.TokenExpiring, () => _detectedAlerts.AddRange(_tokenExpiryAlerts.DetectAlerts()));
         RunCheck("workers", WorkerQuarantined, CheckQuarantinedWorkers);
         RunCheck("namespaces", NamespaceFull, CheckFullNamespaces);
+        RunCheck("throttling", NamespaceThrottled, CheckThrottledNamespaces);
         RunCheck("skipped runs", RunsSkipped, CheckSkippedRuns);
         RunCheck("calendars", CalendarExpiring, CheckExpiringCalendars);
 
@@ -143,6 +148,15 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             _detectedAlerts.Add(new DetectedAlert(new AlertKey(ns, NamespaceFull, ""), 0));
         }
     }
+
+    // The alert's cause is the class of the last rejected request.
+    private void CheckThrottledNamespaces() => _detectedAlerts.AddRange(
+        from throttled in node.Admission.ListThrottled(ThrottledAlertDuration)
+        where node.Host.Read(engine => engine.Namespaces.TryGetNumber(throttled.Namespace, out _))
+        select new DetectedAlert(new AlertKey(throttled.Namespace, NamespaceThrottled, ""), 0)
+        {
+            LookUpCause = () => Task.FromResult(new AlertCause(AdmissionController.GetName(throttled.Class))),
+        });
 
     // The alert's cause is the ID of one of the dependents.
     private void CheckBlockedDependents() => _detectedAlerts.AddRange(

@@ -29,7 +29,8 @@ internal sealed class AlertFormatter(RelativeTimes times)
             });
         }
 
-        var isSummary = alert.Key is { SubjectName: "", Kind: not (NamespaceFull or DependentsBlocked) };
+        var isSummary =
+            alert.Key is { SubjectName: "", Kind: not (NamespaceFull or NamespaceThrottled or DependentsBlocked) };
         var (text, unaffected, command) = isSummary
             ? FormatOverflowSummary(alert)
             : Format(alert, alert.Key.Namespace, alert.Key.SubjectName);
@@ -130,6 +131,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 "Its jobs are retained.",
                 ShellCommand.For(subject, ns, "queue resume")),
             NamespaceFull => FormatFullNamespace(ns),
+            NamespaceThrottled => FormatThrottling(alert, ns),
             RunsSkipped => FormatSkippedRuns(ns, subject),
             DependentsBlocked => FormatBlockedDependents(alert, ns),
             WorkerQuarantined => (
@@ -149,6 +151,11 @@ internal sealed class AlertFormatter(RelativeTimes times)
         $"Namespace '{ns}' has reached its quota of jobs or payload bytes. New jobs are rejected.",
         "Existing jobs run normally, and so do schedules up to twice the quota.",
         ShellCommand.Of(ns, "queue list"));
+
+    private static (string Text, string Unaffected, string Command) FormatThrottling(Alert alert, string ns) => (
+        $"Namespace '{ns}' sends more '{alert.Cause}' requests than its share allows. Some fail with OVERLOADED.",
+        "Rejected requests change nothing, and clients retry them. Other namespaces keep their share.",
+        ShellCommand.Of(ns, "status"));
 
     private static (string Text, string Unaffected, string Command) FormatSkippedRuns(string ns, string quota) => (
         $"Schedule runs were skipped because namespace '{ns}' was above twice its quota of {quota}. Start workers, "

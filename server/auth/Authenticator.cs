@@ -23,14 +23,19 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
         var principal = CallerHeaders.IsForwarded(context)
             ? AuthenticateForwarded(context, CallerHeaders.GetForwardedTokenId(context))
             : await AuthenticateAsync(context.GetHttpContext());
-        var caller =
-            new Caller(principal, CallerHeaders.FormatDisplayName(context, principal))
-            {
-                RequestNumber = CallerHeaders.GetRequestNumber(context),
-            };
+        var caller = CreateCaller(
+            principal, CallerHeaders.FormatDisplayName(context, principal), CallerHeaders.GetRequestNumber(context));
         context.GetHttpContext().Features.Set(caller);
         return caller;
     }
+
+    /// <summary>Describes the caller of a request that has been authenticated.</summary>
+    public Caller CreateCaller(Principal principal, string displayName, long requestNumber = 0) =>
+        new(principal, displayName)
+        {
+            RequestNumber = requestNumber,
+            HasAdministratorSeats = principal.IsAdministrator && tokens.IsAuthRequired,
+        };
 
     /// <summary>Identifies the caller of a request that another node has authenticated and forwarded.</summary>
     /// <param name="context">The forwarding node's RPC.</param>

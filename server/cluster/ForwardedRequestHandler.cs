@@ -11,7 +11,8 @@ namespace Sched.Server.Cluster;
 
 /// <summary>Serves the token lookups and submissions that followers forward to the leader.</summary>
 internal sealed class ForwardedRequestHandler(
-    LeaderRouter route, JobEndpoint jobs, ErrorTranslator errors, Authenticator authenticator, TokenLookup tokens)
+    Replica node, LeaderRouter route, JobEndpoint jobs, ErrorTranslator errors, Authenticator authenticator,
+    TokenLookup tokens)
 {
     private const string SubmitJobMethod = "/sched.v1.JobService/SubmitJob";
 
@@ -57,16 +58,19 @@ internal sealed class ForwardedRequestHandler(
             : null;
         try
         {
-            // Check leadership here, because these submissions bypass ForwardingInterceptor.
+            // Check leadership and take a seat here, because these submissions bypass the interceptors.
             ApiErrors.ThrowIf(route.IsLocalLeader ? null : route.CreateNoLeaderError());
-            var caller = new Caller(
-                authenticator.AuthenticateForwarded(context, submit.Token),
-                CallerHeaders.AppendForwardingMember(context, submit.Caller));
-            var ns = MethodPermissions.ResolveNamespace(submit.Request, caller.Principal);
+            var principal = authenticator.AuthenticateForwarded(context, submit.Token);
+            var ns = MethodPermissions.ResolveNamespace(submit.Request, principal);
+            var name = CallerHeaders.AppendForwardingMember(context, submit.Caller);
+            var caller = authenticator.CreateCaller(principal, name) with { Namespace = ns };
             ApiErrors.ThrowIf(MethodPermissions.Authorize(MethodPermissions.SubmitJobAccess, caller.Principal, ns));
             await tokens.ThrowIfRevokedAsync(caller.Principal, context.CancellationToken);
             ApiErrors.ThrowIf(UnknownFieldValidator.Validate(submit.Request));
-            response.Response = await jobs.SubmitAsCallerAsync(submit.Request, caller, context.CancellationToken);
+            response.Response = await node.Admission.RunAsync(
+                caller, new SeatRequest(AdmissionClass.Submit, SeatRequest.CountItems(submit.Request)),
+                () => jobs.SubmitAsCallerAsync(submit.Request, caller, context.CancellationToken),
+                context.CancellationToken);
         }
         catch (Exception e)
         {

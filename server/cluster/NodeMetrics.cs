@@ -13,7 +13,7 @@ namespace Sched.Server.Cluster;
 /// Every node reports these metrics. Only the leader reports the replication lag, with the label <c>peer</c>. An age is
 /// absent until there is a checkpoint or a backup. Any node can serve a backup, so use the lowest age of all nodes.
 /// The node that started a cluster after a restore or <c>force-quorum</c> reports the old cluster's ID in the label
-/// <c>previous_id</c> of <c>sched_cluster_info</c>.
+/// <c>previous_id</c> of <c>sched_cluster_info</c>. The label <c>class</c> is an admission class.
 /// </remarks>
 internal sealed class NodeMetrics : IDisposable
 {
@@ -49,6 +49,7 @@ internal sealed class NodeMetrics : IDisposable
         AddGauge(
             "sched.waiters", "{request}", "Open waits and watches for jobs and batches.",
             () => status.OpenWaitRequestCount);
+        AddAdmissionMetrics(node.Admission);
         _meter.CreateObservableCounter(
             "sched.lost_leases", () => status.LostLeaseCount, "{lease}", "Acks rejected because the lease was lost.");
 
@@ -57,6 +58,20 @@ internal sealed class NodeMetrics : IDisposable
     }
 
     public void Dispose() => _meter.Dispose();
+
+    private void AddAdmissionMetrics(AdmissionController admission)
+    {
+        _meter.CreateObservableGauge(
+            "sched.admission.waiting", () => ByClass(each => admission.CountWaiting(each)), "{request}",
+            "Requests that wait for a seat, by class.");
+        _meter.CreateObservableCounter(
+            "sched.admission.rejected", () => ByClass(admission.CountRejected), "{request}",
+            "Requests rejected because their namespace had too much work waiting, by class.");
+
+        static IEnumerable<Measurement<long>> ByClass(Func<V1.AdmissionClass, long> count) =>
+            AdmissionController.Classes.Select(each => new Measurement<long>(
+                count(each), new KeyValuePair<string, object?>("class", AdmissionController.GetName(each))));
+    }
 
     private void AddRaftMetrics(PeerTable peers, RaftNode raft)
     {

@@ -154,6 +154,16 @@ internal static class AlertKinds
     public const string NamespaceFull = "NAMESPACE_FULL";
 
     /// <summary>
+    /// The leader keeps rejecting requests of a namespace with <c>OVERLOADED</c>, because too many of them are waiting.
+    /// Other namespaces keep their share.
+    /// </summary>
+    /// <remarks>
+    /// The message names the class of the requests. Find the program that sends them, and make it send fewer at a time.
+    /// See <see href="docs/operate/throttling.md">throttling</see>.
+    /// </remarks>
+    public const string NamespaceThrottled = "NAMESPACE_THROTTLED";
+
+    /// <summary>
     /// A schedule's run was skipped within the last hour, because its namespace was above twice its quota of jobs or
     /// bytes.
     /// </summary>
@@ -193,6 +203,7 @@ internal static class AlertKinds
         new(FollowUpRejected, AlertSeverity.Warning, AlertSubject.Job),
         new(DependentsBlocked, AlertSeverity.Warning, AlertSubject.Namespace),
         new(NamespaceFull, AlertSeverity.Critical, AlertSubject.Namespace),
+        new(NamespaceThrottled, AlertSeverity.Warning, AlertSubject.Namespace),
         new(RunsSkipped, AlertSeverity.Critical, AlertSubject.Namespace),
         new(WorkerQuarantined, AlertSeverity.Info, AlertSubject.Worker),
     ];

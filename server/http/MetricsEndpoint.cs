@@ -1,7 +1,9 @@
+using Sched.Server.Auth;
+using Sched.Server.Membership;
 using Sched.Server.Peers;
 using Sched.Server.Queues;
-using Sched.Server.Settings;
 using Sched.Server.Telemetry;
+using Sched.V1;
 
 namespace Sched.Server.Http;
 
@@ -11,12 +13,29 @@ namespace Sched.Server.Http;
 /// formed), so that queries can tell clusters apart whatever the scrape job is called.
 /// </remarks>
 internal sealed class MetricsEndpoint(
-    LocalNode node, PeerTable peers, MetricsPipeline instruments, ClusterMetrics cluster)
+    Replica node, PeerTable peers, MetricsPipeline instruments, ClusterMetrics cluster, Authenticator authenticator)
 {
     // The time allowed for the client to read the response.
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(1);
 
     public async Task HandleScrapeAsync(HttpContext context)
+    {
+        // ListenerFilter has already authenticated the caller.
+        var caller = authenticator.CreateCaller(context.Features.Get<Principal>() ?? Principal.Nobody, "");
+        context.Features.Set(caller);
+        try
+        {
+            await node.Admission.RunAsync(
+                caller, new SeatRequest(AdmissionClass.Scan), () => WriteMetricsAsync(context, caller),
+                context.RequestAborted);
+        }
+        catch (ThrottledException error)
+        {
+            await HttpResponseWriter.SendErrorAsync(context, ApiErrors.Throttled(error.Message).ToException());
+        }
+    }
+
+    private async Task<bool> WriteMetricsAsync(HttpContext context, Caller caller)
     {
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
         using var timeout = new CancellationTokenSource(ResponseTimeout, node.Time);
@@ -25,9 +44,7 @@ internal sealed class MetricsEndpoint(
             [new("sched_cluster", node.Settings.ClusterName), new("sched_cluster_id", peers.GetClusterId())],
             timeout.Token);
         instruments.WriteTo(writer);
-
-        // ListenerFilter has already authenticated the caller.
-        await cluster.WriteMetricsAsync(
-            writer, context.Features.Get<Principal>() ?? Principal.Nobody, context.RequestAborted);
+        await cluster.WriteMetricsAsync(writer, caller, context.RequestAborted);
+        return true;
     }
 }

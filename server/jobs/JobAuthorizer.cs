@@ -7,10 +7,6 @@ namespace Sched.Server.Jobs;
 /// <summary>Checks whether a caller may modify existing jobs by ID.</summary>
 internal sealed class JobAuthorizer(Replica node)
 {
-    // The maximum number of concurrent job lookups. It is enough to keep the store's readers busy, but small enough
-    // that payload reads for dispatch do not queue up behind them.
-    private const int MaxConcurrentLookups = 4 * StoreReaders.MaxReaders;
-
     private readonly JobLookup _jobLookup = new(node);
 
     /// <summary>
@@ -21,19 +17,26 @@ internal sealed class JobAuthorizer(Replica node)
     /// <param name="ns">The jobs' namespace.</param>
     /// <param name="ids">The job IDs, which need not exist.</param>
     /// <param name="canRunJobs">Whether the request can cause the jobs to run.</param>
-    /// <param name="token">Cancels the wait for the read barrier.</param>
+    /// <param name="token">Cancels the reads.</param>
     public async Task<(ApiError?[] Errors, Restrictions Restrictions)> AuthorizeJobChangesAsync(
         Caller caller, string ns, IReadOnlyList<string> ids, bool canRunJobs, CancellationToken token)
     {
         await node.Runtime.ReadBarrierAsync(token);
         var restrictions = caller.GetRestrictions(ns, node.LastJobSeq);
-        var errors = new List<ApiError?>(ids.Count);
-        foreach (var chunk in ids.Chunk(MaxConcurrentLookups))
+        var errorsById = new Dictionary<string, ApiError?>(StringComparer.Ordinal);
+
+        // A record can be a thousand times larger than its ID, so read each only once, and only a few at a time.
+        foreach (var chunk in ids.Distinct().Chunk(StoreReaders.MaxReaders))
         {
-            errors.AddRange(await Task.WhenAll(chunk.Select(id => AuthorizeJobAsync(caller, ns, id, canRunJobs))));
+            token.ThrowIfCancellationRequested();
+            var errors = await Task.WhenAll(chunk.Select(id => AuthorizeJobAsync(caller, ns, id, canRunJobs)));
+            foreach (var (id, error) in chunk.Zip(errors))
+            {
+                errorsById[id] = error;
+            }
         }
 
-        return ([.. errors], restrictions);
+        return ([.. ids.Select(id => errorsById[id])], restrictions);
     }
 
     private async Task<ApiError?> AuthorizeJobAsync(Caller caller, string ns, string id, bool canRunJobs)

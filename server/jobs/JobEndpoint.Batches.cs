@@ -129,7 +129,7 @@ internal sealed partial class JobEndpoint
 
     private async Task<Batch> ProposeBatchChangeAsync(Command change, string ns, string name, ServerCallContext context)
     {
-        var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, change);
+        var applied = await node.ProposeAsync(Caller.FromContext(context), change);
         ThrowIf(applied.Result.Code switch
         {
             ResultCode.Duplicate => null,
@@ -223,7 +223,7 @@ internal sealed partial class JobEndpoint
             Run = run.Seq,
             HasCommand = ShellJobDetector.HasCommandFollowUp(run.Spec),
         };
-        var code = (await node.Runtime.ProposeAsync(caller.DisplayName, open)).Result.Code;
+        var code = (await node.ProposeAsync(caller, open)).Result.Code;
         ThrowIf(code is ResultCode.TooManyBatches ? ApiErrors.FromResultCode(code, name) : null);
 
         // If the run is requeued, its batch could open before the jobs are applied, without a check of their roles.

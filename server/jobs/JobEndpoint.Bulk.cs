@@ -40,11 +40,11 @@ internal sealed partial class JobEndpoint
             // started.
             var isOfFailed = filter.Failed || (action.Kind == BulkKind.Cancel && condition.RequiresFailedAttempt);
             var scope = new BulkScope(filter.Queue, (ushort)condition.StateMask, isOfFailed);
-            var applied = await node.Runtime.ProposeAsync(
-                Caller.FromContext(context).DisplayName,
+            var applied = await node.ProposeAsync(
+                Caller.FromContext(context),
                 new StartBulkOperation(ns, request.Id, action, scope, filter.ToByteArray())
                 {
-                    Total = await _searchRunner.CountWithTimeLimitAsync(condition, context),
+                    Total = await _searchRunner.CountWithTimeLimitAsync(condition),
                 });
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Id));
             return await ReadBulkOperationAsync(ns, request.Id, context);
@@ -79,8 +79,8 @@ internal sealed partial class JobEndpoint
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateId("id", request.Id));
-            var applied = await node.Runtime.ProposeAsync(
-                Caller.FromContext(context).DisplayName, new StopBulkOperation(ns, request.Id));
+            var applied = await node.ProposeAsync(
+                Caller.FromContext(context), new StopBulkOperation(ns, request.Id));
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Id));
             return await ReadBulkOperationAsync(ns, request.Id, context);
         });

@@ -72,8 +72,8 @@ internal sealed partial class JobEndpoint
         if (validIds.Length > 0)
         {
             var proposed = command(ns, [.. validIds.Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))]);
-            var applied = await node.Runtime.ProposeAsync(
-                Caller.FromContext(context).DisplayName, proposed with { Restrictions = restrictions });
+            var applied = await node.ProposeAsync(
+                Caller.FromContext(context), proposed with { Restrictions = restrictions });
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
             queue = (proposed as MoveJobs)?.Queue ?? "";
             itemResults = new Queue<ItemResult>(applied.Result.Items);

@@ -59,7 +59,7 @@ internal sealed partial class JobEndpoint
             Restrictions = caller.GetRestrictions(ns),
         };
         ThrowIf(await _jobLookup.GetCancelRejectionAsync(cancel, token));
-        var result = (await node.Runtime.ProposeAsync(caller.DisplayName, cancel)).Result;
+        var result = (await node.ProposeAsync(caller, cancel)).Result;
         ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(result.Code, request.UniqueKey, queue: ""));
         var response = new CancelByUniqueKeyResponse { Superseded = result.Code == ResultCode.Superseded };
         foreach (var item in result.Items)

@@ -23,15 +23,14 @@ internal sealed partial class JobEndpoint
         SubmitJobRequest request, Caller caller, CancellationToken token) =>
         node.Scheduler.RunAsync(() => SubmitOneAsync(request, caller, token));
 
-    // A single job is never expensive, so it needs no call context.
     private async Task<SubmitJobResponse> SubmitOneAsync(
         SubmitJobRequest request, Caller caller, CancellationToken token)
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         var job = request.Job ?? throw InvalidField("job", "it is missing.").ToException();
         var submission = new Submission(node, ns, caller, await node.GetEpochUnixMsAsync(token), [job]);
-        await CheckAsync(submission, SingleJobField, context: null, token);
-        await SubmitAsync(submission, context: null, token);
+        await CheckAsync(submission, SingleJobField, token);
+        await SubmitAsync(submission, token);
         ThrowIf(submission[0].Error);
         return submission[0].Response!;
     }
@@ -46,7 +45,7 @@ internal sealed partial class JobEndpoint
             BlockRequestConverter.ThrowIfInvalid(block);
             ThrowIf(request.Jobs.Count > 0 ? InvalidField("jobs", "set either jobs or block, not both.") : null);
             var common = new Submission(node, ns, caller, epoch, [block.Common]);
-            await CheckAsync(common, SingleJobField, context, token);
+            await CheckAsync(common, SingleJobField, token);
             if (await TrySubmitBlockAsync(common, block) is { } response)
             {
                 return response;
@@ -57,27 +56,25 @@ internal sealed partial class JobEndpoint
 
         RequestDefaults.ValidateItemCount("jobs", request.Jobs.Count);
         var submission = new Submission(node, ns, caller, epoch, request.Jobs);
-        await CheckAsync(submission, ListFields, context, token);
-        await SubmitAsync(submission, context, token);
+        await CheckAsync(submission, ListFields, token);
+        await SubmitAsync(submission, token);
         return submission.ToResponse();
     }
 
     // Rejects the jobs that are invalid, or that the caller may not submit.
-    private async ValueTask CheckAsync(
-        Submission submission, string[] fields, ServerCallContext? context, CancellationToken token)
+    private async ValueTask CheckAsync(Submission submission, string[] fields, CancellationToken token)
     {
-        await RunStepAsync(submission.IsExpensiveToValidate ? context : null, () => submission.ValidateAsync(fields));
+        await submission.ValidateAsync(fields);
         await AuthorizeBatchesAsync(submission, token);
     }
 
     // Gives every open job its result.
-    private async Task SubmitAsync(Submission submission, ServerCallContext? context, CancellationToken token)
+    private async Task SubmitAsync(Submission submission, CancellationToken token)
     {
         var referring = await FindReferringJobsAsync(submission, token);
         var resolver = referring.Count == 0 ? null : new TargetResolver(node, submission.Namespace, submission.Caller);
         using var reservation = resolver is null ? null : node.ResumeLimiter.Reserve(
             submission.Namespace, referring.Sum(CountReferences), CountNewSavedStates(referring));
-        var expensiveCall = resolver is not null && TargetResolver.IsExpensive(referring) ? context : null;
         var hasProposed = false;
         for (int start = 0, end; start < submission.Jobs.Count; start = end)
         {
@@ -85,8 +82,7 @@ internal sealed partial class JobEndpoint
             try
             {
                 var part = submission.BeginPart(start, end);
-                part = await RunStepAsync(
-                    expensiveCall, () => AdmitAsync(submission, part, resolver, reservation?.Rejection, token));
+                part = await AdmitAsync(submission, part, resolver, reservation?.Rejection, token);
                 await ProposePartAsync(submission, part, resolver);
                 hasProposed |= part.Count > 0;
             }
@@ -220,7 +216,7 @@ internal sealed partial class JobEndpoint
     private async Task<AppliedCommand> ProposeSubmitAsync(Submission submission, Command submit, int jobs)
     {
         using var span = NodeTracing.StartChildSpan("commit")?.SetTag("messaging.batch.message_count", jobs);
-        var applied = await node.Runtime.ProposeAsync(submission.Caller.DisplayName, submit);
+        var applied = await node.ProposeAsync(submission.Caller, submit);
         span?.SetTag("sched.log.index", applied.LogIndex);
         if (applied.Result.Items.Length != jobs)
         {
@@ -229,8 +225,4 @@ internal sealed partial class JobEndpoint
 
         return applied;
     }
-
-    // Runs a step immediately, or, for an expensive call, when it is the turn of its client.
-    private Task<T> RunStepAsync<T>(ServerCallContext? expensiveCall, Func<Task<T>> step) =>
-        expensiveCall is null ? step() : _expensiveCallLimiter.RunLimitedAsync(expensiveCall, step);
 }

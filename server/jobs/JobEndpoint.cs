@@ -15,9 +15,6 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     private readonly JobSearchRunner _searchRunner = new(node);
     private readonly JobAuthorizer _authorizer = new(node);
 
-    // Runs the steps that can take far more time or memory than the size of their request suggests.
-    private readonly FairLimiter _expensiveCallLimiter = new(maxCalls: 2);
-
     public override Task<SubmitJobResponse> SubmitJob(SubmitJobRequest request, ServerCallContext context) =>
         SubmitAsCallerAsync(request, Caller.FromContext(context), context.CancellationToken);
 
@@ -33,8 +30,8 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
             if (request.WithChain)
             {
                 var mapper = new JobMapper(await node.GetEpochUnixMsAsync(context.CancellationToken), job.Namespace);
-                job.Chain = await _expensiveCallLimiter.RunLimitedAsync(
-                    context, () => new ChainReader(node, _jobLookup, mapper).ReadChainAsync(request.Id));
+                await Caller.FromContext(context).Seat.EnterScanClassAsync(context.CancellationToken);
+                job.Chain = await new ChainReader(node, _jobLookup, mapper).ReadChainAsync(request.Id);
             }
 
             return job;
@@ -85,7 +82,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         var condition = CreateCondition(request.Filter, ns, Caller.FromContext(context));
         await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
         var mapper = new JobMapper(epoch, ns);
-        var page = await _searchRunner.ListJobsAsync(condition, cursor, pageSize, mapper, context);
+        var page = await _searchRunner.ListJobsAsync(condition, cursor, pageSize, mapper);
         page.Revision = index;
         return page;
     }
@@ -98,7 +95,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var condition = CreateCondition(request.Filter, ns, Caller.FromContext(context));
         await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
-        return await _searchRunner.CountJobsAsync(condition, cursor, request.WithErrors, epoch, context);
+        return await _searchRunner.CountJobsAsync(condition, cursor, request.WithErrors, epoch);
     }
 
     // Only callers who may read payloads may search them, because a substring search leaks their contents.
@@ -135,8 +132,8 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
 
         if (jobs.Count > 0)
         {
-            var applied = await node.Runtime.ProposeAsync(
-                caller.DisplayName,
+            var applied = await node.ProposeAsync(
+                caller,
                 new CancelJobs(ns, [.. jobs], request.Force)
                 {
                     IsByOwner = caller.IsLimitedToOwnJobs,

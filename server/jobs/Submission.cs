@@ -43,8 +43,6 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
     /// </summary>
     public ApiError? CapacityError { get; set; }
 
-    public bool IsExpensiveToValidate => jobs.Sum(JobRequestConverter.CountFollowUps) > FollowUpsValidatedPerYield;
-
     // Complete only after the validation.
     private string[] Queues => field ??= Converter.QueueNames;
 
@@ -69,9 +67,9 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
         return positions;
     }
 
-    /// <summary>Converts the valid jobs and rejects the others. Returns this object.</summary>
+    /// <summary>Converts the valid jobs and rejects the others.</summary>
     /// <param name="fields">For each position, the job's path in the request.</param>
-    public async Task<Submission> ValidateAsync(string[] fields)
+    public async ValueTask ValidateAsync(string[] fields)
     {
         for (var (i, followUps) = (0, 0); i < _results.Length; i++)
         {
@@ -83,8 +81,6 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
 
             _results[i].Error = Converter.ValidateAndConvert(jobs[i], fields[i], out Specs[i]);
         }
-
-        return this;
     }
 
     /// <summary>Links each open dependent to the latest earlier jobs with the IDs of its parents.</summary>

@@ -1,4 +1,5 @@
 using Sched.Calendar;
+using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server.Health;
@@ -63,15 +64,24 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     /// <summary>Scales limits to this node's memory. By default they have their full sizes.</summary>
     public MemoryBudget MemoryBudget { get; init; } = new(limitBytes: 0);
 
+    public AdmissionController Admission { get; } = new(node.Time);
+
     public ResumeLimiter ResumeLimiter => field ??= new ResumeLimiter(Host, MemoryBudget);
 
     /// <summary>Jobs that workers keep releasing or snoozing.</summary>
     public ReleasedJobTracker ReleasedJobs => field ??= new ReleasedJobTracker(Host, Time);
 
     /// <summary>
-    /// Read this before authorizing a change: see <see cref="Engine.Restrictions.MaxAuthorizedSeq"/>.
+    /// Read this before authorizing a change: see <see cref="Restrictions.MaxAuthorizedSeq"/>.
     /// </summary>
     public long LastJobSeq => Host.Read(static engine => engine.Runs.LastSeq);
+
+    /// <summary>
+    /// Proposes a request's command in its namespace's turn. The request holds no seat until the command is applied.
+    /// Call this on the scheduler. See <see cref="LeaderRuntime.ProposeAsync"/> for the exceptions.
+    /// </summary>
+    public Task<AppliedCommand> ProposeAsync(Caller caller, Command command) =>
+        caller.Seat.WaitWithoutSeatAsync(Runtime.ProposeAsync(caller.DisplayName, command, caller.Seat.CommandOwner));
 
     public NamespaceErrors CreateNamespaceErrors(string ns) =>
         new(ns, () => Host.Read(engine => engine.Namespaces.GetLimits(ns)));

@@ -54,10 +54,10 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
                 new() { Queue = queue, States = { JobStateSets.FinalFailures }, Blocking = true }, startedAt);
         }
 
-        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, CreateDeleteCommand(isForced));
+        var applied = await node.ProposeAsync(caller, CreateDeleteCommand(isForced));
         while (applied.Result.Code == ResultCode.Partial)
         {
-            applied = await node.Runtime.ProposeAsync(caller.DisplayName, CreateDeleteCommand(isForced));
+            applied = await node.ProposeAsync(caller, CreateDeleteCommand(isForced));
         }
 
         if (applied.Result.Code == ResultCode.NotEmpty)
@@ -136,7 +136,7 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
             // If a schedule has too many runs to cancel in one log entry, the next iteration continues with it.
             var command = new ChangeSchedules(ns, names, Engine.ScheduleChange.DeleteAndCancel);
             ThrowIf(ApiErrors.FromResultCode(
-                (await node.Runtime.ProposeAsync(caller.DisplayName, command)).Result.Code, ns));
+                (await node.ProposeAsync(caller, command)).Result.Code, ns));
         }
     }
 
@@ -161,7 +161,7 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
         }
 
         // Records may be missing for schedules that were modified since the scan.
-        var revisions = await node.RecordReader.ReadJobsAsync([.. found.Take(maxCount)]);
+        var revisions = await node.RecordReader.ReadWithoutSpecsAsync([.. found.Take(maxCount)]);
         return [.. revisions.Where(static revision => revision.Seq > 0).Select(static revision => revision.Id)];
     }
 
@@ -179,14 +179,14 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
             {
                 Restrictions = caller.GetRestrictions(ns),
             };
-            var result = (await node.Runtime.ProposeAsync(caller.DisplayName, start)).Result;
+            var result = (await node.ProposeAsync(caller, start)).Result;
             ThrowIf(ApiErrors.FromResultCode(result.Code, ns));
             started = result.ReturnValue;
         }
 
         while (FindRunningBulkCancel() is not null && node.Time.GetElapsedTime(startedAt) < RequestTimeLimit)
         {
-            await Task.Delay(CancelPollInterval, node.Time);
+            await caller.Seat.WaitWithoutSeatAsync(Task.Delay(CancelPollInterval, node.Time));
         }
 
         const ResultCode Denied = ResultCode.CommandRoleRequired;

@@ -28,11 +28,15 @@ internal sealed class ClusterMetrics(Replica node, NodeAlerts alerts)
     private readonly ScheduleNames _scheduleNames = new(node);
 
     /// <param name="writer">Receives the metrics.</param>
-    /// <param name="principal">Only the namespaces that this caller may read are included.</param>
+    /// <param name="caller">Only the namespaces that this caller may read are included.</param>
     /// <param name="token">Cancels the wait for the other nodes.</param>
-    public async Task WriteMetricsAsync(IMetricWriter writer, Principal principal, CancellationToken token)
+    public async Task WriteMetricsAsync(IMetricWriter writer, Caller caller, CancellationToken token)
     {
-        var state = node.IsLeading ? await node.Scheduler.RunAsync(() => ReadSnapshotAsync(principal, token)) : null;
+        var state =
+            node.IsLeading ? await node.Scheduler.RunAsync(() => ReadSnapshotAsync(caller.Principal, token)) : null;
+
+        // Writing waits for the client.
+        caller.Seat.Release();
         writer.BeginMetric("sched_alerts", "gauge", "Firing node and namespace alerts.");
         foreach (var alert in alerts.FiringAlerts)
         {

@@ -82,7 +82,7 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
         if (code == ResultCode.Done && !isDryRun)
         {
             var command = QueueRequests.ToPutQueueCommand(ns, put) with { Application = applicationId };
-            code = (await node.Runtime.ProposeAsync(caller.DisplayName, command)).Result.Code;
+            code = (await node.ProposeAsync(caller, command)).Result.Code;
         }
 
         return node.CreateNamespaceErrors(ns).FromResultCode(code, put.Name, put.Name);

@@ -144,7 +144,7 @@ internal sealed partial class QueueEndpoint
             ThrowIf(hasSettings ? null : rejection);
         }
 
-        var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, command);
+        var applied = await node.ProposeAsync(Caller.FromContext(context), command);
         ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(applied.Result.Code, key, queueName));
         return new ChangeKeyResponse
         {

@@ -25,7 +25,7 @@ internal sealed partial class QueueEndpoint
                 ScheduleIntervalMs = request.MinScheduleInterval is { } span ? Times.ToMsRoundedUp(span) : 0,
                 Limits = PolicyMapper.ToNamespaceLimits(request.Limits),
             };
-            var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, put);
+            var applied = await node.ProposeAsync(Caller.FromContext(context), put);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Name));
             return new PutNamespaceResponse { Revision = applied.LogIndex };
         });

@@ -159,7 +159,7 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
     private async Task<PutQueueResponse> ProposeQueueChangeAsync(
         Command put, string ns, string name, ServerCallContext context)
     {
-        var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, put);
+        var applied = await node.ProposeAsync(Caller.FromContext(context), put);
         ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(applied.Result.Code, name, name));
         return new PutQueueResponse { Revision = applied.LogIndex };
     }

@@ -9,6 +9,9 @@ namespace Sched.Server.Requests;
 /// <summary>Factory methods for request and item errors.</summary>
 internal static class ApiErrors
 {
+    /// <summary>How long a throttled caller should wait before it retries.</summary>
+    public static readonly TimeSpan ThrottleDelay = TimeSpan.FromMilliseconds(500);
+
     private static readonly Dictionary<ErrorReason, string> ProtoNamesByReason = Enum.GetValues<ErrorReason>()
         .ToDictionary(reason => reason, reason => ErrorsReflection.Descriptor.EnumTypes
             .Single(type => type.Name == nameof(ErrorReason)).FindValueByNumber((int)reason).Name);
@@ -136,6 +139,10 @@ internal static class ApiErrors
     public static ApiError RequestTooSlow(TimeSpan timeout) => new(
         StatusCode.ResourceExhausted, ErrorReason.Overloaded,
         $"The request was not fully received within {timeout.TotalSeconds} s and was dropped. Send smaller requests.");
+
+    public static ApiError Throttled(string why) => new(
+        StatusCode.ResourceExhausted, ErrorReason.Overloaded, why,
+        ("retry_after_ms", $"{ThrottleDelay.TotalMilliseconds}"));
 
     public static ApiError Overloaded(string why) =>
         new(StatusCode.ResourceExhausted, ErrorReason.Overloaded, why);

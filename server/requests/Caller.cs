@@ -19,6 +19,15 @@ internal sealed record Caller(Principal Principal, string DisplayName)
     /// </summary>
     public bool IsLimitedToOwnJobs { get; init; }
 
+    /// <summary>The namespace for which the request was authorized; null for a cluster-scoped request.</summary>
+    public string? Namespace { get; init; }
+
+    /// <summary>True for an administrator, unless the cluster requires no tokens and everyone is one.</summary>
+    public bool HasAdministratorSeats { get; init; }
+
+    /// <summary>The request's seat, from its admission on.</summary>
+    public Seat Seat { get; set; } = Seat.None;
+
     /// <exception cref="InvalidOperationException">The request was not authenticated.</exception>
     public static Caller FromContext(ServerCallContext context) => context.GetHttpContext().Features.Get<Caller>()
         ?? throw new InvalidOperationException($"The caller of {context.Method} was not authenticated.");

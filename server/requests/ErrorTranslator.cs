@@ -23,7 +23,7 @@ internal sealed partial class ErrorTranslator(
     {
         NotLeaderException => ApiErrors.NoLeader(),
         CommitUnknownException => ApiErrors.CommitUnknown(),
-        OverloadedException overloaded => ApiErrors.Overloaded(overloaded.Message),
+        OverloadedException or ThrottledException => ApiErrors.Throttled(error.Message),
         FeatureNotEnabledException feature => ApiErrors.FeatureNotEnabled(feature.Message, feature.RequiredLevel),
         RequestSkippedException => ApiErrors.RequestSkipped(""),
         CorruptStateException => ApiErrors.NodeStopping(),

@@ -31,6 +31,11 @@ internal sealed class Principal(Token token)
     /// <summary>The namespaces in which the caller has roles. An empty string means all.</summary>
     public IEnumerable<string> Namespaces => _grants.Select(static grant => grant.Namespace).Distinct();
 
+    /// <summary>The namespace that is charged for requests that name none; empty for all namespaces.</summary>
+    public string FirstNamespace => _grants.Count == 0 ? "" : _grants[0].Namespace;
+
+    public bool IsAdministrator { get; } = !token.IsLink && token.Grants.Any(static grant => grant.Role == Role.Admin);
+
     /// <summary>The namespace used when a request does not specify one.</summary>
     public string DefaultNamespace => Namespaces.ToArray() is [{ Length: > 0 } only] ? only : "default";
 

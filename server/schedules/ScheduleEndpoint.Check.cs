@@ -17,7 +17,7 @@ internal sealed partial class ScheduleEndpoint
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
 
             // Wait until a new schedule has its first fire time, which takes milliseconds.
-            await node.Runtime.WhenNextBlockPlannedAsync();
+            await Caller.FromContext(context).Seat.WaitWithoutSeatAsync(node.Runtime.WhenNextBlockPlannedAsync());
             var (view, revision, queue) =
                 await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), ns, request.Name);
             var schedule = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs)
@@ -29,8 +29,7 @@ internal sealed partial class ScheduleEndpoint
             var zones = node.TimeZones;
             definition.Times.TimeZone = zones.HasZone(request.TimeZone) ? request.TimeZone : definition.Times.TimeZone;
             var budget = new Sched.Calendar.StepBudget(ScheduleTimesValidator.MaxCalendarSteps);
-            var times = await RunCalendarQueryAsync(
-                context, () => ScheduleTimesCompiler.Compile(definition, zones, budget));
+            var times = await RunCalendarQueryAsync(() => ScheduleTimesCompiler.Compile(definition, zones, budget));
             var nextMs = view.UpcomingOccurrences is [var next, ..]
                 ? ScheduleMapper.GetDisplayDueMs(next.DueMs, next.FireTimeMs)
                 : (long?)null;

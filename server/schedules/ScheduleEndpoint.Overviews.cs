@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Sched.Server.Jobs;
 using Sched.V1;
 using static Sched.Server.Requests.ApiErrors;
 
@@ -10,32 +9,29 @@ internal sealed partial class ScheduleEndpoint
 {
     private const long HourMs = 3_600_000;
 
-    // These requests scan a whole namespace, and hold up to a thousand schedule records in memory.
-    private readonly FairLimiter _overviewLimiter = new(maxCalls: 2);
-
     public override Task<ScheduleHealthReport> GetScheduleHealth(
         GetScheduleHealthRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => _overviewLimiter.RunLimitedAsync(context, async () =>
+        node.Scheduler.RunAsync(async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             return await new ScheduleHealthQuery(node, _scheduleLookup, _changeHistory).BuildReportAsync(ns, epoch);
-        }));
+        });
 
     public override Task<ListScheduleGroupsResponse> ListScheduleGroups(
         ListScheduleGroupsRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => _overviewLimiter.RunLimitedAsync(context, async () =>
+        node.Scheduler.RunAsync(async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             return (await _scheduleLookup.Grouper.ReadGroupsAsync(ns, epoch)).Summary;
-        }));
+        });
 
     public override Task<ScheduleTimeline> GetScheduleTimeline(
         GetScheduleTimelineRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => _overviewLimiter.RunLimitedAsync(context, async () =>
+        node.Scheduler.RunAsync(async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateTime("from", request.From) | FieldValidator.ValidateTime("to", request.To));
@@ -48,8 +44,8 @@ internal sealed partial class ScheduleEndpoint
                 : InvalidField("to", "it must be after 'from' and within one day of it."));
             var groups = await _scheduleLookup.Grouper.ReadGroupsAsync(ns, epoch);
             var timeline = await new TimelineForecast(node, ns, groups, fromMs, toMs)
-                .BuildTimelineAsync(query => RunCalendarQueryAsync(context, query), epoch);
+                .BuildTimelineAsync(RunCalendarQueryAsync, epoch);
             timeline.Partial = groups.Summary.Partial;
             return timeline;
-        }));
+        });
 }

@@ -42,8 +42,8 @@ internal sealed partial class ScheduleEndpoint
         };
         ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(
             ns, [job], _jobLookup.SubmitRejectionError, context.CancellationToken))[0]);
-        var applied = await node.Runtime.ProposeAsync(
-            Caller.FromContext(context).DisplayName, new SubmitJobs(ns, [queue], [job])
+        var applied = await node.ProposeAsync(
+            Caller.FromContext(context), new SubmitJobs(ns, [queue], [job])
             {
                 Restrictions = new() { MaxAuthorizedSeq = revision.Seq },
             });
@@ -131,7 +131,7 @@ internal sealed partial class ScheduleEndpoint
         ThrowIf(_scheduleLookup.FindScheduleView(ns, name)?.ContentHash == spec.Job.ContentHash
             ? null
             : node.NewWorkRejection);
-        var applied = await node.Runtime.ProposeAsync(caller.DisplayName, new PutSchedules(ns, [queue], [spec])
+        var applied = await node.ProposeAsync(caller, new PutSchedules(ns, [queue], [spec])
         {
             Call = caller.RequestNumber,
         });

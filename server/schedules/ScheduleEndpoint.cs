@@ -28,9 +28,6 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     private readonly ScheduleLookup _scheduleLookup = new(node);
     private readonly ScheduleAuthorizer _authorizer = new(node);
 
-    // Runs calendar queries one at a time, fairly across clients. Used only on the calendar's scheduler.
-    private readonly FairLimiter _calendarQueryLimiter = new(maxCalls: 1);
-
     public override Task<ChangeSchedulesResponse> PutSchedules(
         PutSchedulesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => SaveSchedulesAsync(request, context));
@@ -53,8 +50,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             schedule.Running.Add(await _scheduleLookup.ListUnfinishedRunIdsAsync(view));
             await _scheduleLookup.AddRecentRunErrorsAsync(schedule, view, ScheduleView.MaxRecentRuns);
             schedule.Days.Add((await _scheduleLookup.ListDailySummariesAsync(view)).Select(ScheduleMapper.ToMessage));
-            schedule.Next.Add(
-                await RunCalendarQueryAsync(context, () => mapper.ListUpcomingOccurrences(view, revision)));
+            schedule.Next.Add(await RunCalendarQueryAsync(() => mapper.ListUpcomingOccurrences(view, revision)));
             schedule.Revision = index;
             return schedule;
         });
@@ -175,7 +171,6 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 foreach (var (i, spec) in specs.Where(each => results[each.Key].Changed is not null))
                 {
                     var (next, description) = await RunCalendarQueryAsync(
-                        context,
                         () => mapper.PreviewOccurrences(spec.Definition, calendarOf(spec.Rules.CalendarName ?? "")));
                     results[i].Changed.Next.Add(next);
                     results[i].Changed.Description = description;
@@ -237,7 +232,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         PutSchedulesRequest request, string ns, long epoch, ServerCallContext context)
     {
         var puts = request.Schedules.ToArray();
-        var errors = new ApiError?[puts.Length];
+        var (errors, mergedBytes) = (new ApiError?[puts.Length], 0L);
         for (var i = 0; i < puts.Length; i++)
         {
             if (puts[i].UpdateMask is null)
@@ -249,6 +244,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             if (errors[i] is null)
             {
                 (puts[i], errors[i]) = await ApplyUpdateMasksAsync(puts[i], ns, epoch, context);
+
+                // A short mask brings in a whole schedule, so the merged schedules have the size limit of a request.
+                RequestDefaults.ValidateSubmitSize(mergedBytes += puts[i].Schedule.CalculateSize());
             }
         }
 
@@ -265,8 +263,10 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var (index, spec) = (i, default(Engine.ScheduleSpec));
             var owner = owners?[i]
                 ?? await _authorizer.ResolveOwnerForPutAsync(Caller.FromContext(context), ns, puts[i]);
+            await Caller.FromContext(context).Seat.ResumeAsync();
+            context.CancellationToken.ThrowIfCancellationRequested();
             errors[i] ??= await RunCalendarQueryAsync(
-                context, () => requests.ValidateAndConvert(puts[index], $"schedules[{index}]", out spec, owner));
+                () => requests.ValidateAndConvert(puts[index], $"schedules[{index}]", out spec, owner));
             if (errors[i] is null)
             {
                 specs.Add(i, spec);
@@ -276,20 +276,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         return specs;
     }
 
-    /// <summary>
-    /// Runs one calendar query. A complex rule can be slow, so waiting clients are served round-robin.
-    /// </summary>
-    private Task<T> RunCalendarQueryAsync<T>(ServerCallContext context, Func<T> query) =>
-        node.CalendarScheduler.RunAsync(
-            () => _calendarQueryLimiter.RunLimitedAsync(
-                context,
-                async () =>
-                {
-                    // Yield so that other clients' queries can join the limiter's queue. Otherwise each query would
-                    // finish synchronously and they would run in arrival order.
-                    await Task.Yield();
-                    return query();
-                }));
+    // A complex rule can be slow, so it must not run on the leader's scheduler. The request keeps its seat meanwhile.
+    private Task<T> RunCalendarQueryAsync<T>(Func<T> query) => node.CalendarScheduler.Factory.StartNew(query);
 
     /// <summary>
     /// Merges the masked fields of the request into the current schedule. The request is rejected if the schedule is
@@ -432,7 +420,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
             var isSettled = true;
             var proposed = command(positions) with { Restrictions = restrictions };
-            var applied = await node.Runtime.ProposeAsync(caller.DisplayName, proposed);
+            var applied = await node.ProposeAsync(caller, proposed);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
             var toRetry = new List<int>();
             for (var i = 0; i < positions.Count; i++)
@@ -460,7 +448,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             if (!isSettled)
             {
                 attempt++;
-                await node.Runtime.WhenNextBlockPlannedAsync();
+                await caller.Seat.WaitWithoutSeatAsync(node.Runtime.WhenNextBlockPlannedAsync());
             }
         }
 

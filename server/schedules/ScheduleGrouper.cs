@@ -73,12 +73,14 @@ internal sealed class ScheduleGrouper(Replica node)
     {
         string[] types = [.. views.Select(view => _jobTypeByRevision.GetValueOrDefault(view.Revision, ""))];
         int[] missing = [.. Enumerable.Range(0, types.Length).Where(i => types[i].Length == 0)];
-        var read = await node.RecordReader.SelectJobsAsync(
+        var typesByRevision = await node.RecordReader.SelectJobsAsync(
             missing.Select(i => views[i].Revision),
-            static record => record.ScheduleTemplate is null ? "" : JobBody.Read(record.Spec.Body).Type);
-        foreach (var i in missing.Where(i => read[views[i].Revision].Length > 0))
+            record => record.ScheduleTemplate is null
+                ? ""
+                : CacheJobType(record.Seq, JobBody.Read(record.Spec.Body).Type));
+        foreach (var i in missing)
         {
-            types[i] = CacheJobType(views[i].Revision, read[views[i].Revision]);
+            types[i] = typesByRevision[views[i].Revision];
         }
 
         return types;

@@ -51,7 +51,7 @@ internal sealed class TimelineForecast(Replica node, string ns, ScheduleGroups g
             await Task.Yield();
         }
 
-        var definitions = await node.RecordReader.ReadJobsAsync(
+        var definitions = await node.RecordReader.ReadWithoutSpecsAsync(
             [.. _schedulesToForecast.Take(MaxForecastSchedules).Select(static each => each.Schedule.Revision)]);
         var zones = node.TimeZones;
         _upcomingRuns.AddRange(await runCalendarQuery(() => ForecastFireTimes(definitions, zones, epochUnixMs)));
@@ -219,7 +219,7 @@ internal sealed class TimelineForecast(Replica node, string ns, ScheduleGroups g
         {
             long[] seqs = Array.ConvertAll(chunk, static each => each.Line.RunSeq);
             var outcomes = await node.RecordReader.ReadOutcomesAsync(seqs);
-            var jobs = await node.RecordReader.ReadJobsAsync(seqs);
+            var jobs = await node.RecordReader.ReadWithoutSpecsAsync(seqs);
             for (var i = 0; i < chunk.Length; i++)
             {
                 // Show a retried run as starting at its due time, because the time spent on earlier attempts would

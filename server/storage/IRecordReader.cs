@@ -6,6 +6,27 @@ namespace Sched.Server.Storage;
 /// <summary>Reads the store concurrently with the apply thread. Tasks can complete in any order.</summary>
 internal interface IRecordReader : IPayloadReader
 {
+    /// <summary>
+    /// Like <see cref="IPayloadReader.ReadJobsAsync"/>, but keeps only the numbers, ID, due time and schedule template.
+    /// Use it for more than a few records, because a record can be nearly 100 KB.
+    /// </summary>
+    async Task<JobRecord[]> ReadWithoutSpecsAsync(long[] seqs)
+    {
+        // Copy the bytes, because a slice would keep the whole record in memory.
+        var records = await SelectJobsAsync(seqs, static job => new JobRecord
+        {
+            Seq = job.Seq,
+            Id = job.Id.ToArray(),
+            NamespaceId = job.NamespaceId,
+            QueueId = job.QueueId,
+            DueMs = job.DueMs,
+            ScheduleTemplate = job.ScheduleTemplate is { } template
+                ? template with { Definition = template.Definition.ToArray() }
+                : null,
+        });
+        return Array.ConvertAll(seqs, seq => records[seq]);
+    }
+
     /// <summary>Reads a name record; a default record if it does not exist.</summary>
     Task<NameRecord> ReadNameAsync(NameKey key);
 

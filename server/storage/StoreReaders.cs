@@ -5,7 +5,7 @@ using Sched.Store;
 namespace Sched.Server.Storage;
 
 /// <summary>
-/// Reads lease payloads and query results from the store, concurrently with the apply thread. It pools a few
+/// Reads lease payloads or query results from the store, concurrently with the apply thread. It pools a few
 /// single-threaded readers; callers wait when none is free.
 /// </summary>
 internal sealed class StoreReaders(StoreCheckpointPart part) : IRecordReader, IDisposable

@@ -11,7 +11,7 @@ namespace Sched.Server.Workers;
 
 /// <summary>
 /// One poll request from a worker without a stream: waits for jobs, then detaches from the session until the next poll.
-/// Runs on the scheduler.
+/// It holds its seat until it has the session. Runs on the scheduler.
 /// </summary>
 internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
 {
@@ -29,6 +29,8 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     // True once the poll has ended. Jobs delivered after that are released back to their queue.
     private bool _hasPollEnded;
 
+    public Seat Seat { private get; init; } = Seat.None;
+
     /// <exception cref="NotLeaderException">This node is no longer the leader.</exception>
     public async Task<PollJobsResponse> PollAsync(
         string client, WorkerHello hello, TimeSpan wait, CancellationToken cancelled)
@@ -36,6 +38,7 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
         var epochUnixMs = await node.GetEpochUnixMsAsync(cancelled);
         ThrowIfSessionQueueDiffers(hello);
         _session = await node.Runtime.OpenWorkerSessionAsync(client, hello, this);
+        Seat.Release();
         PollJobsResponse? response = null;
         try
         {

@@ -51,6 +51,9 @@ internal sealed partial class WorkerConnection(
     private readonly TaskCompletionSource _streamEndSignal = new();
     private Task _writeLoopTask = Task.CompletedTask;
     private SessionConnection? _session;
+
+    // The stream's caller, with the namespace of its hello.
+    private Caller _caller = Caller.FromContext(context);
     private long _epochUnixMs;
     private long _helloArrivedAt;
     private bool _supportsColumnarLeases;
@@ -133,6 +136,7 @@ internal sealed partial class WorkerConnection(
         }
 
         ApiErrors.ThrowIf(AuthorizeHello(hello));
+        _caller = _caller with { Namespace = hello.Namespace };
         _supportsColumnarLeases = hello.ReadsColumns;
         _supportsKeyColumn = hello.Capabilities.Contains(WorkerMapper.KeyColumnCapability);
 
@@ -151,7 +155,12 @@ internal sealed partial class WorkerConnection(
             {
                 Address = CallerHeaders.FormatAddress(http.Connection.RemoteIpAddress),
             };
-            return await node.Runtime.OpenWorkerSessionAsync(CallerHeaders.GetQuotaKey(http), workerHello, this);
+
+            // The limit on streams bounds the hellos that wait, and thousands arrive at once after an election.
+            return await node.Admission.RunAsync(
+                _caller, new SeatRequest(AdmissionClass.Poll, hello.HeldTokens.Count) { MayReject = false },
+                () => node.Runtime.OpenWorkerSessionAsync(CallerHeaders.GetQuotaKey(http), workerHello, this),
+                _callCancellation);
         }
         catch (SessionRejectedException e)
         {
@@ -163,8 +172,7 @@ internal sealed partial class WorkerConnection(
 
     private ApiError? AuthorizeHello(Hello hello)
     {
-        var caller = Caller.FromContext(context);
-        var (ns, principal) = (MethodPermissions.ResolveNamespace(hello, caller.Principal), caller.Principal);
+        var (ns, principal) = (MethodPermissions.ResolveNamespace(hello, _caller.Principal), _caller.Principal);
         return MethodPermissions.Authorize(MethodPermissions.WorkerStreamAccess, principal, ns)
             ?? hello.Queues.Select(queue => (Space: ns, Queue: queue))
                 .Concat(GetResumedSessionQueues(hello.ResumeSession))
@@ -296,7 +304,11 @@ internal sealed partial class WorkerConnection(
         {
             while (await requests.MoveNext(_callCancellation))
             {
-                HandleMessage(session, requests.Current);
+                // A message is never rejected: the stream is not read while it waits.
+                var (message, seat) = (requests.Current, node.Admission.CreateSeat(_caller));
+                await seat.EnterAsync(
+                    AdmissionClass.Ack, SeatRequest.CountItems(message), mayReject: false, _callCancellation);
+                HandleSeatedMessage(session, message, seat);
                 while (_pendingAckCount > MaxPendingAcks)
                 {
                     await (_ackCapacitySignal = new TaskCompletionSource()).Task.WaitAsync(_callCancellation);
@@ -311,32 +323,49 @@ internal sealed partial class WorkerConnection(
         }
     }
 
-    private void HandleMessage(SessionConnection session, WorkerMessage message)
+    // A message is handled synchronously, so its seats are released only behind the scheduler's waiting tasks.
+    // Otherwise a stream that always has data would never let those run.
+    private void HandleSeatedMessage(SessionConnection session, WorkerMessage message, Seat seat)
+    {
+        var reading = Task.CompletedTask;
+        try
+        {
+            var handling = DispatchAsync(session, message);
+
+            // These acks read their jobs' keys before they are queued.
+            reading = message.Ack?.Items.Any(static item => item.Kind == AckKind.AckKeyRateLimited) == true
+                ? handling
+                : reading;
+        }
+        finally
+        {
+            _ = reading.ContinueWith(_ => seat.Release(), node.Scheduler);
+        }
+    }
+
+    // Returns a task that completes when the message has had its effect.
+    private Task DispatchAsync(SessionConnection session, WorkerMessage message)
     {
         ApiErrors.ThrowIf(UnknownFieldValidator.Validate(message));
         switch (message.KindCase)
         {
             case WorkerMessage.KindOneofCase.Credit:
                 HandleMessage(session, message.Credit);
-                break;
+                return Task.CompletedTask;
             case WorkerMessage.KindOneofCase.KeepAlive:
-                _ = ProcessRequestAsync(message, bytes => HandleKeepAliveAsync(session, message.KeepAlive, bytes));
-                break;
+                return ProcessRequestAsync(message, bytes => HandleKeepAliveAsync(session, message.KeepAlive, bytes));
             case WorkerMessage.KindOneofCase.Started:
                 HandleMessage(session, message.Started);
-                break;
+                return Task.CompletedTask;
             case WorkerMessage.KindOneofCase.Ack:
-                _ = ProcessRequestAsync(message, bytes => HandleAckAsync(session, message.Ack, bytes));
-                break;
+                return ProcessRequestAsync(message, bytes => HandleAckAsync(session, message.Ack, bytes));
             case WorkerMessage.KindOneofCase.Release:
-                _ = ProcessRequestAsync(message, _ => HandleReleaseAsync(session, message.Release));
-                break;
+                return ProcessRequestAsync(message, _ => HandleReleaseAsync(session, message.Release));
             case WorkerMessage.KindOneofCase.Progress:
                 HandleMessage(session, message.Progress);
-                break;
+                return Task.CompletedTask;
             case WorkerMessage.KindOneofCase.Goodbye:
-                _ = ProcessRequestAsync(message, _ => session.CloseSessionAsync());
-                break;
+                return ProcessRequestAsync(message, _ => session.CloseSessionAsync());
             default:
                 throw ApiErrors.InvalidField("kind", "unknown message kind, or a second hello.").ToException();
         }

@@ -45,7 +45,7 @@ internal sealed partial class WorkerEndpoint
         {
             try
             {
-                return await new LongPoll(node, Math.Max(1, request.Max))
+                return await new LongPoll(node, Math.Max(1, request.Max)) { Seat = caller.Seat }
                     .PollAsync(CallerHeaders.GetQuotaKey(http), hello, wait, context.CancellationToken);
             }
             catch (SessionRejectedException e)
@@ -58,7 +58,7 @@ internal sealed partial class WorkerEndpoint
     public override Task<AckLeaseResponse> AckLease(AckLeaseRequest request, ServerCallContext context)
     {
         var lease = LeaseHandle.Parse(request.Lease);
-        var session = lease.Session;
+        var (session, seat) = (lease.Session, Caller.FromContext(context).Seat);
         ApiErrors.ThrowIf(ValidateProgress(request));
         (int, string)? progress = request.Progress is { } report ? (report.Percent, report.Note) : null;
         return node.Scheduler.RunAsync(async () =>
@@ -66,22 +66,24 @@ internal sealed partial class WorkerEndpoint
             ApiErrors.ThrowIf(Validate(session, Caller.FromContext(context).Principal));
             if (request is { AckCase: AckLeaseRequest.AckOneofCase.Heartbeat, Heartbeat: true })
             {
-                var mustStop = await node.Runtime.RenewLeaseAsync(session, lease.Token, progress);
-                await ThrowIfFailedAsync(mustStop is null ? ResultCode.LeaseLost : ResultCode.Done, request.Lease);
+                var mustStop = await seat.ReleaseFor(node.Runtime.RenewLeaseAsync(session, lease.Token, progress));
+                await ThrowIfFailedAsync(
+                    seat, mustStop is null ? ResultCode.LeaseLost : ResultCode.Done, request.Lease);
                 return new AckLeaseResponse { Cancelling = mustStop == true };
             }
 
             if (request.Release)
             {
-                var code = await node.Runtime.ReleaseLeaseAsync(session, new RunRef(lease.JobSeq, lease.Token));
-                await ThrowIfFailedAsync(code, request.Lease);
+                var releasing = node.Runtime.ReleaseLeaseAsync(session, new RunRef(lease.JobSeq, lease.Token));
+                await ThrowIfFailedAsync(seat, await seat.ReleaseFor(releasing), request.Lease);
                 return new AckLeaseResponse();
             }
 
             var ack = new AckBlock { Items = { ToAckItem(request, lease) } };
             ApiErrors.ThrowIf(WorkerMapper.Validate(ack));
             var items = WorkerMapper.ToAckItems(ack, static _ => null);
-            await ThrowIfFailedAsync(await node.Runtime.AckLeaseAsync(session, items[0]), request.Lease);
+            var code = await seat.ReleaseFor(node.Runtime.AckLeaseAsync(session, items[0]));
+            await ThrowIfFailedAsync(seat, code, request.Lease);
             node.ReleasedJobs.RecordAcks(items);
             return new AckLeaseResponse();
         });
@@ -95,9 +97,12 @@ internal sealed partial class WorkerEndpoint
         var client = CallerHeaders.GetQuotaKey(context.GetHttpContext());
         return node.Scheduler.RunAsync(async () =>
         {
-            ApiErrors.ThrowIf(Validate(session, Caller.FromContext(context).Principal));
-            var isOpen = await node.Runtime.RenewSessionAsync(session, client, request.HasSlots ? request.Slots : null);
-            await ThrowIfFailedAsync(isOpen ? ResultCode.Done : ResultCode.SessionExpired, request.Session);
+            var caller = Caller.FromContext(context);
+            ApiErrors.ThrowIf(Validate(session, caller.Principal));
+            var isOpen = await caller.Seat.ReleaseFor(
+                node.Runtime.RenewSessionAsync(session, client, request.HasSlots ? request.Slots : null));
+            await ThrowIfFailedAsync(
+                caller.Seat, isOpen ? ResultCode.Done : ResultCode.SessionExpired, request.Session);
             return new RenewSessionResponse();
         });
     }
@@ -122,11 +127,11 @@ internal sealed partial class WorkerEndpoint
             : null);
 
     // A deposed leader knows nothing of newer sessions and leases, so it must not tell a worker that they are lost.
-    private async Task ThrowIfFailedAsync(ResultCode code, string name)
+    private async Task ThrowIfFailedAsync(Seat seat, ResultCode code, string name)
     {
         if (ApiErrors.FromResultCode(code, name) is { } error)
         {
-            await node.Runtime.ReadBarrierAsync(CancellationToken.None);
+            await seat.ReleaseFor(node.Runtime.ReadBarrierAsync(CancellationToken.None));
             throw error.ToException();
         }
     }

@@ -50,7 +50,8 @@ internal sealed partial class WorkerEndpoint
         {
             await resolver.LookUpAsync(ns.Length == 0 ? [] : [names]);
             var targets = resolver.GetTargets(names);
-            if (IsLeased(lease) && await new WaitCycleDetector(node, lease.JobSeq).LeadsBackAsync(targets, token))
+            if (IsLeased(lease)
+                && await new WaitCycleDetector(node, lease.JobSeq).LeadsBackAsync(targets, caller.Seat, token))
             {
                 throw ResumeErrors.SuspensionCycle().ToException();
             }
@@ -63,9 +64,10 @@ internal sealed partial class WorkerEndpoint
 
         using var reservation = ReserveMemory(ns, lease, names);
         ApiErrors.ThrowIf(reservation.Rejection);
-        var result = await node.Runtime.SaveStateAsync(lease.Session, save);
+        var result = await caller.Seat.WaitWithoutSeatAsync(node.Runtime.SaveStateAsync(lease.Session, save));
         var code = result.Code == ResultCode.Duplicate && names is null ? CheckDuplicate(save) : result.Code;
         await ThrowIfFailedAsync(
+            caller.Seat,
             code is ResultCode.LeaseLost or ResultCode.LeaseNotOwned ? ResultCode.LeaseLost : ResultCode.Done,
             $"{lease.Token.Value}");
         ApiErrors.ThrowIf(code switch

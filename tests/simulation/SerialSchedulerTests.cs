@@ -1,5 +1,4 @@
 using Sched.Engine.Applier;
-using Sched.Server.Jobs;
 using Xunit;
 
 namespace Sched.Tests.Simulation;
@@ -88,58 +87,6 @@ public sealed class SerialSchedulerTests
 
         Assert.True(work.IsCompletedSuccessfully);
         Assert.Equal([Environment.CurrentManagedThreadId], threads);
-    }
-
-    [Fact]
-    public void Calls_that_wait_for_their_turn_stay_on_the_scheduler()
-    {
-        var (limiter, ends) = (new FairLimiter(maxCalls: 1), new List<TaskCompletionSource<int>>());
-        using var impatient = new CancellationTokenSource();
-        Task<int>[] calls = [.. Enumerable.Range(0, 3).Select(call => _scheduler.RunAsync(() => limiter.RunLimitedAsync(
-            "client",
-            () =>
-            {
-                ends.Add(new TaskCompletionSource<int>());
-                return ends[^1].Task;
-            },
-            call == 1 ? impatient.Token : CancellationToken.None)))];
-        RunAll();
-        impatient.Cancel();
-        for (var call = 0; call < 2; call++)
-        {
-            Assert.Equal(call + 1, ends.Count);
-            ends[call].SetResult(call);
-            RunAll();
-        }
-
-        Assert.True(calls[0].IsCompletedSuccessfully);
-        Assert.True(calls[1].IsCanceled);
-        Assert.True(calls[2].IsCompletedSuccessfully);
-        Assert.False(_scheduler.HasTaskFromOtherThread);
-    }
-
-    [Fact]
-    public void A_client_with_many_requests_does_not_starve_other_clients()
-    {
-        var (limiter, end, served) =
-            (new FairLimiter(maxCalls: 1), new TaskCompletionSource<int>(), new List<string>());
-        foreach (var client in (string[])["busy", "busy", "busy", "calm"])
-        {
-            _ = _scheduler.RunAsync(() => limiter.RunLimitedAsync(
-                client,
-                () =>
-                {
-                    served.Add(client);
-                    return end.Task;
-                },
-                CancellationToken.None));
-        }
-
-        RunAll();
-        end.SetResult(0);
-        RunAll();
-
-        Assert.Equal(["busy", "busy", "calm", "busy"], served);
     }
 
     [Fact]

@@ -15,6 +15,9 @@ public sealed class RpcOptions
         var options = method.GetOptions() ?? new MethodOptions();
         Access = options.GetExtension(AccessExtensions.Access)
             ?? throw new InvalidOperationException($"{method.FullName} does not declare its required role.");
+        AdmissionClass = options.GetExtension(AccessExtensions.AdmissionClass) is > 0 and var declared
+            ? declared
+            : throw new InvalidOperationException($"{method.FullName} does not declare its admission class.");
         Forwarding = options.GetExtension(AccessExtensions.Forwarding) ?? new Forwarding();
         IsReadOnly = options.IdempotencyLevel == IdempotencyLevel.NoSideEffects;
         IsIdempotent = options.IdempotencyLevel != IdempotencyLevel.IdempotencyUnknown;
@@ -22,6 +25,9 @@ public sealed class RpcOptions
 
     /// <summary>The role that the RPC requires.</summary>
     public Access Access { get; }
+
+    /// <summary>The seats that the RPC takes.</summary>
+    public AdmissionClass AdmissionClass { get; }
 
     /// <summary>Which node serves the RPC.</summary>
     public Forwarding Forwarding { get; }

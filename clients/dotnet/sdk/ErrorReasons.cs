@@ -90,7 +90,7 @@ public static class ErrorReasons
 
     /// <summary>
     /// Too many requests are waiting, a client has too many pending requests or unread responses, or a worker is not
-    /// reading its stream.
+    /// reading its stream. Metadata: <c>retry_after_ms</c>.
     /// </summary>
     public const string Overloaded = "OVERLOADED";
 

@@ -25,6 +25,7 @@ using Sched.Server.Membership;
 using Sched.Server.Output;
 using Sched.Server.Peers;
 using Sched.Server.Queues;
+using Sched.Server.Requests;
 using Sched.Server.Schedules;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
@@ -150,6 +151,21 @@ internal sealed class TestNode : IAsyncDisposable
     public MemoryLog Log => _log;
 
     public NodeAlerts Alerts => _status.Alerts;
+
+    public int OpenWaitCount => _status.OpenWaitRequestCount;
+
+    public int CountWaitingForSeats(AdmissionClass admissionClass) => _node.Admission.CountWaiting(admissionClass);
+
+    /// <summary>Takes free seats of a namespace, as slow requests would. The result releases them.</summary>
+    /// <exception cref="InvalidOperationException">The namespace has fewer free seats.</exception>
+    public Action TakeSeats(string ns, AdmissionClass admissionClass, int count)
+    {
+        var caller = new Caller(Principal.Nobody, "") { Namespace = ns };
+        Seat[] seats = [.. Enumerable.Range(0, count).Select(_ => _node.Admission.CreateSeat(caller))];
+        return Array.TrueForAll(seats, seat => seat.EnterAsync(admissionClass, 1, true, default).IsCompleted)
+            ? () => Array.ForEach(seats, static seat => seat.Release())
+            : throw new InvalidOperationException($"Namespace '{ns}' has fewer than {count} free seats.");
+    }
 
     /// <summary>Commits a command without the validation of an RPC.</summary>
     public Task ProposeAsync(Command command) =>

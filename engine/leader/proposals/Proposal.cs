@@ -13,6 +13,9 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     private const int OverheadBytesPerJob = 32;
     private const int BytesPerWaitTarget = 8;
 
+    // What the leader holds for each job or schedule that a waiting change names, including the request.
+    private const int BytesPerChangedItem = 256;
+
     private readonly TaskCompletionSource<AppliedCommand> _completion = new();
     private Command _originalCommand = command;
 
@@ -22,6 +25,12 @@ internal sealed class Proposal(ulong id, string caller, Command command)
 
     public ulong Id => id;
     public string Caller => caller;
+
+    /// <summary>
+    /// Whose turn a control command takes: a namespace, or empty for the leader and administrators. A submit always
+    /// takes the turn of its namespace.
+    /// </summary>
+    public string Owner { get; init; } = "";
 
     /// <summary>The command for the next entry: the whole command, or its next part.</summary>
     public Command Command { get; private set; } = command;
@@ -48,6 +57,9 @@ internal sealed class Proposal(ulong id, string caller, Command command)
             static schedule =>
                 schedule.Name.Length + schedule.Definition.Length + schedule.Job.Spec.VariableFieldBytes),
         InstallTimeZoneData install => install.Data.Length,
+        PutCalendar put => put.Data.Length,
+        CancelJobs or RequeueJobs or RescheduleJobs or MoveJobs or DeleteJobs or ChangeSchedules =>
+            BytesPerChangedItem * command.CountItems(),
         SaveState save => save.State.Length + (BytesPerWaitTarget * (save.Suspension?.Targets.Length ?? 0)),
         _ => 0,
     };

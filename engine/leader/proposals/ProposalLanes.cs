@@ -19,13 +19,11 @@ internal sealed partial class ProposalLanes : IDisposable
     private readonly ILogger _logger;
     private readonly BackgroundTasks _backgroundTasks;
     private readonly ITimer _resumeTimer;
-    private readonly Queue<Proposal> _controlQueue = new();
-    private long _controlQueueBytes;
+    private readonly ControlBacklog _controlBacklog;
     private readonly SubmitBacklog _submitBacklog;
     private readonly AckDelay _ackDelay;
 
-    // Commands that did not fit into the last entry, and the remaining parts of commands that are too large for one
-    // entry.
+    // Submits that did not fit into the last entry, and the remaining parts of submits that are too large for it.
     private readonly Queue<Proposal> _carryOverQueue = new();
     private readonly Stack<EntryWriter> _freeEntryWriters = new();
     private ICommandSource[] _commandSources = [];
@@ -44,7 +42,7 @@ internal sealed partial class ProposalLanes : IDisposable
         ILogger logger)
     {
         (_replicatedLog, _backgroundTasks, _clock, _options, _logger) = (log, tasks, clock, options, logger);
-        _submitBacklog = new SubmitBacklog(options);
+        (_controlBacklog, _submitBacklog) = (new ControlBacklog(options), new SubmitBacklog(options));
         _ackDelay = new AckDelay(options, tasks, ScheduleFlush);
         _resumeTimer = tasks.CreateTimer(ResumeProposing);
         for (var i = 0; i < options.MaxEntriesInFlight; i++)
@@ -68,7 +66,7 @@ internal sealed partial class ProposalLanes : IDisposable
     public void OpenTerm(long term)
     {
         Invariant.Holds(_term < 0);
-        Invariant.Holds(_controlQueue.Count + _carryOverQueue.Count == 0);
+        Invariant.Holds(_controlBacklog.Count + _carryOverQueue.Count == 0);
         Invariant.Holds(_submitBacklog.IsEmpty);
         _term = term;
     }
@@ -95,10 +93,9 @@ internal sealed partial class ProposalLanes : IDisposable
         _term = -1;
         _isServing = false;
         _isPaused = false;
-        Proposal[] waiting = [.. _carryOverQueue, .. _controlQueue, .. _submitBacklog];
+        Proposal[] waiting = [.. _carryOverQueue, .. _controlBacklog, .. _submitBacklog];
         _carryOverQueue.Clear();
-        _controlQueue.Clear();
-        _controlQueueBytes = 0;
+        _controlBacklog.Clear();
         _submitBacklog.Clear();
         _ackDelay.Clear();
         foreach (var proposal in waiting)
@@ -107,7 +104,8 @@ internal sealed partial class ProposalLanes : IDisposable
         }
     }
 
-    public Task<AppliedCommand> ProposeAsync(string caller, Command command)
+    /// <param name="owner">See <see cref="Proposal.Owner"/>.</param>
+    public Task<AppliedCommand> ProposeAsync(string caller, Command command, string owner = "")
     {
         if (_term < 0)
         {
@@ -135,14 +133,14 @@ internal sealed partial class ProposalLanes : IDisposable
             command = block.Split();
         }
 
-        var proposal = new Proposal(++_lastProposalId, caller, AdjustDueTimesForSkew(command));
+        var proposal = new Proposal(++_lastProposalId, caller, AdjustDueTimesForSkew(command)) { Owner = owner };
         if (command is SubmitJobs or SubmitBlock)
         {
             _submitBacklog.Add(proposal);
         }
         else
         {
-            EnqueueControl(proposal);
+            _controlBacklog.Add(proposal);
         }
 
         ScheduleFlush();
@@ -152,9 +150,9 @@ internal sealed partial class ProposalLanes : IDisposable
     public Task<AppliedCommand> ProposeAsync(Command command) => ProposeAsync(EntryHeader.LeaderCallerName, command);
 
     /// <summary>Proposes acks that may wait for the next entry while they are not urgent.</summary>
-    public Task<AppliedCommand> ProposeDelayableAsync(AckRuns ack, Func<bool> isUrgent)
+    public Task<AppliedCommand> ProposeDelayableAsync(AckRuns ack, string owner, Func<bool> isUrgent)
     {
-        var applied = ProposeAsync(ack);
+        var applied = ProposeAsync(EntryHeader.LeaderCallerName, ack, owner);
         _ackDelay.Add(isUrgent);
         return applied;
     }
@@ -196,13 +194,17 @@ internal sealed partial class ProposalLanes : IDisposable
         foreach (var unfinished in entry.Proposals.Where(static proposal => !proposal.Completion.IsCompleted)
             .OrderBy(static proposal => !proposal.WasPassedOver))
         {
-            if (entry.Term == _term)
+            if (entry.Term != _term)
+            {
+                unfinished.Fail(new NotLeaderException());
+            }
+            else if (unfinished.Command is SubmitJobs or SubmitBlock)
             {
                 _carryOverQueue.Enqueue(unfinished);
             }
             else
             {
-                unfinished.Fail(new NotLeaderException());
+                _controlBacklog.AddRemainder(unfinished);
             }
         }
     }
@@ -286,18 +288,6 @@ internal sealed partial class ProposalLanes : IDisposable
         TimeoutMs = Math.Min(wait.TimeoutMs + lagMs, Limits.MaxSuspensionMs),
     };
 
-    private void EnqueueControl(Proposal proposal)
-    {
-        if (_controlQueue.Count >= _options.MaxQueuedControlCommands
-            || (proposal.EstimatedBytes > 0 && _controlQueueBytes >= _options.MaxQueuedControlBytes))
-        {
-            throw new OverloadedException();
-        }
-
-        _controlQueue.Enqueue(proposal);
-        _controlQueueBytes += proposal.EstimatedBytes;
-    }
-
     private void FlushQueuedCommands()
     {
         _isFlushScheduled = false;
@@ -360,9 +350,9 @@ internal sealed partial class ProposalLanes : IDisposable
             _carryOverQueue.Dequeue();
         }
 
-        if (!_ackDelay.KeepsWaiting(_controlQueue.Count, entry.Proposals.Count > 0 || !_submitBacklog.IsEmpty))
+        if (!_ackDelay.KeepsWaiting(_controlBacklog.Count, entry.Proposals.Count > 0 || !_submitBacklog.IsEmpty))
         {
-            AddControlCommands(entry);
+            _controlBacklog.FillEntry(entry);
         }
 
         if (canAddSubmits && _submitBacklog.FillEntry(entry, _carryOverQueue) is { } overflow)
@@ -373,20 +363,6 @@ internal sealed partial class ProposalLanes : IDisposable
         foreach (var source in _commandSources)
         {
             source.AddTrailingCommands(entry);
-        }
-    }
-
-    private void AddControlCommands(PendingEntry entry)
-    {
-        var items = 0;
-        while (_controlQueue.TryPeek(out var next)
-            && (items == 0 || items + next.ItemCount <= _options.ControlItemsPerEntry)
-            && entry.TryAddClientProposal(next))
-        {
-            items += Math.Max(next.ItemCount, 1);
-            _controlQueueBytes -= _controlQueue.Dequeue().EstimatedBytes;
-            Invariant.Holds(_controlQueueBytes >= 0);
-            Invariant.Holds(_controlQueue.Count > 0 || _controlQueueBytes == 0);
         }
     }
 

@@ -24,6 +24,9 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public long TtlMs => view.TtlMs;
     public IReadOnlyList<uint> QueueIds => view.QueueNumbers;
 
+    /// <summary>The name of the namespace, once a command has needed it.</summary>
+    public string? NamespaceName { get; set; }
+
     /// <summary>See <see cref="WorkerHello.IsSinglePoll"/>.</summary>
     public bool IsSinglePoll { get; set; }
 

@@ -109,7 +109,7 @@ internal sealed partial class SessionTracker
                 {
                     IsStartUnknown = !session.AreStartedTokensComplete,
                 };
-                var applied = await ProposeAsync(expire);
+                var applied = await ProposeAsync(session, expire);
                 if (applied.Result.Code != ResultCode.Partial)
                 {
                     return;
@@ -138,7 +138,7 @@ internal sealed partial class SessionTracker
         if (session.IsGrantProposed)
         {
             // Once a later entry is applied, the grant has been applied or never will be.
-            await ProposeAsync(new AdvanceTime(NowMs));
+            await ProposeAsync(session, new AdvanceTime(NowMs));
         }
 
         var unstarted = ReadLeases(session).Leases
@@ -146,7 +146,7 @@ internal sealed partial class SessionTracker
             .Select(static lease => new RunRef(lease.Run.Seq, lease.Token));
         foreach (var runs in unstarted.ToArray().Chunk(Limits.MaxRunsPerGrant))
         {
-            await ProposeAsync(new ReleaseRuns(session.Number, runs) { IsPrefetched = true });
+            await ProposeAsync(session, new ReleaseRuns(session.Number, runs) { IsPrefetched = true });
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed partial class SessionTracker
             : 0;
         item = item with { RunMs = (int)Math.Clamp(ranMs, 0, int.MaxValue) };
         var ack = new AckRuns(number, FencingToken.None, 0, default, [item]) { MeanRunUs = 1_000 * item.RunMs };
-        var applied = await ProposeAcksAsync(ack);
+        var applied = await ProposeAcksAsync(session, ack);
         var outcome = AckOutcome.FromResult(ack, applied.Result);
         session?.RecordAck(ack, outcome, applied.ClockMs);
         OnLeaseEnded(session);
@@ -39,7 +39,7 @@ internal sealed partial class SessionTracker
         }
 
         var session = _sessions.GetValueOrDefault(number);
-        var applied = await ProposeAsync(new ReleaseRuns(number, [run]) { Started = [run.Token] });
+        var applied = await ProposeAsync(session, new ReleaseRuns(number, [run]) { Started = [run.Token] });
         session?.RecordRelease([run], applied.Result);
         OnLeaseEnded(session);
         return applied.Result.Items is [var item] ? item.Code : applied.Result.Code;

@@ -15,7 +15,7 @@ internal sealed partial class SessionTracker
         }
 
         var session = _sessions.GetValueOrDefault(number);
-        var result = (await ProposeAsync(save with { Lease = save.Lease with { Session = number } })).Result;
+        var result = (await ProposeAsync(session, save with { Lease = save.Lease with { Session = number } })).Result;
         if (save.Suspension is not null && result.Code is ResultCode.Done or ResultCode.Duplicate)
         {
             session?.RemoveLease(save.Lease.Token);

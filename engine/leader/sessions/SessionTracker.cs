@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Sched.Engine;
 using Sched.Engine.Applier;
+using Sched.Wire.Format;
 
 namespace Sched.Leader;
 
@@ -12,6 +13,9 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
 {
     // Prevents a client that keeps opening and abandoning sessions from using up the cluster's session limit.
     private const int MaxSessionsPerClient = Limits.MaxSessions / 4;
+
+    // The owner of the late commands of all closed sessions. No namespace can have this name.
+    private const string ClosedSessionsOwner = "(closed sessions)";
 
     private static readonly TimeSpan MinTimerDelay = TimeSpan.FromMilliseconds(100);
 
@@ -154,7 +158,11 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         AcknowledgeKeepAlives();
     }
 
-    public Task<AppliedCommand> ProposeAsync(Command command) => _proposalLanes.ProposeAsync(command);
+    /// <summary>Proposes a session's command in its namespace's turn, which keeps its commands in order.</summary>
+    /// <param name="session">Null for a closed session.</param>
+    /// <param name="command">The command.</param>
+    public Task<AppliedCommand> ProposeAsync(LiveSession? session, Command command) =>
+        _proposalLanes.ProposeAsync(EntryHeader.LeaderCallerName, command, GetCommandOwner(session));
 
     /// <summary>
     /// Proposes a command that returns leases to their queues, and repeats it after an unknown outcome until it is
@@ -175,10 +183,10 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     }
 
     /// <summary>Proposes a worker's acks, after adding the keys that they pause.</summary>
-    public Task<AppliedCommand> ProposeAcksAsync(AckRuns ack) =>
+    public Task<AppliedCommand> ProposeAcksAsync(LiveSession? session, AckRuns ack) =>
         Array.Exists(ack.Items, static item => item.AckType == AckType.KeyRateLimited)
-            ? ProposeWithKeysAsync(ack)
-            : ProposeAsync(ack);
+            ? ProposeWithKeysAsync(session, ack)
+            : ProposeAsync(session, ack);
 
     /// <summary>
     /// Proposes the acks of a worker that does not wait for the response. Successes are urgent only if the worker's
@@ -187,8 +195,9 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     public Task<AppliedCommand> ProposeStreamedAcksAsync(LiveSession session, AckRuns ack) =>
         Array.TrueForAll(ack.Items, static item => item.AckType == AckType.Success)
             ? _proposalLanes.ProposeDelayableAsync(
-                ack, () => _engineHost.Read(engine => session.QueueIds.Any(engine.Queues.HasReadyRuns)))
-            : ProposeAcksAsync(ack);
+                ack, GetCommandOwner(session),
+                () => _engineHost.Read(engine => session.QueueIds.Any(engine.Queues.HasReadyRuns)))
+            : ProposeAcksAsync(session, ack);
 
     /// <summary>
     /// Resumes the requested session, or opens one with a new ID. Two open sessions must not share an ID, because acks
@@ -221,7 +230,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             }
 
             // Once a later entry is applied, the earlier open has been applied or never will be.
-            await ProposeAsync(new AdvanceTime(NowMs));
+            await _proposalLanes.ProposeAsync(new AdvanceTime(NowMs));
             _uncertainOpenIds.Remove(newId);
             return null;
         }
@@ -253,7 +262,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
             WorkerVersion = hello.WorkerVersion,
             IsInOrder = hello.HasStrictQueueOrder,
         };
-        var applied = await _proposalLanes.ProposeAsync(caller, open);
+        var applied = await _proposalLanes.ProposeAsync(caller, open, hello.Namespace);
         if (applied.Result.Code != ResultCode.Done)
         {
             throw new SessionRejectedException(applied.Result.Code);
@@ -381,7 +390,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         {
             try
             {
-                return (await ProposeAsync(command)).Result;
+                return (await ProposeAsync(session, command)).Result;
             }
             catch (Exception error) when (
                 error is CommitUnknownException || (isRepeat && error is NotLeaderException or OverloadedException))
@@ -395,8 +404,14 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         }
     }
 
-    private async Task<AppliedCommand> ProposeWithKeysAsync(AckRuns ack) =>
-        await ProposeAsync(ack with { Items = await _payloadSource.AddKeysAsync(ack.Items) });
+    private string GetCommandOwner(LiveSession? session) => session is null
+        ? ClosedSessionsOwner
+        : session.NamespaceName ??= GetNamespaceName(session.NamespaceId);
+
+    private string GetNamespaceName(uint number) => _engineHost.Read(engine => engine.Namespaces.GetName(number));
+
+    private async Task<AppliedCommand> ProposeWithKeysAsync(LiveSession? session, AckRuns ack) =>
+        await ProposeAsync(session, ack with { Items = await _payloadSource.AddKeysAsync(ack.Items) });
 
     private void AddOpenedSessions(AppliedEntry applied)
     {

@@ -87,7 +87,8 @@ internal sealed class AccessInterceptor(Authenticator authenticator, StreamToken
             return (caller, new ResponseRedaction());
         }
 
-        caller = caller with { IsLimitedToOwnJobs = !caller.Principal.HasRole(access.RequiredRole, ns) };
+        var isLimited = !caller.Principal.HasRole(access.RequiredRole, ns);
+        caller = caller with { Namespace = ns, IsLimitedToOwnJobs = isLimited };
         var redaction = new ResponseRedaction { IsEnabled = !caller.HasOperateRole(ns) };
         context.GetHttpContext().Features.Set(caller);
         context.GetHttpContext().Features.Set(redaction);

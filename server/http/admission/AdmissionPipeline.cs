@@ -14,6 +14,7 @@ internal static class AdmissionPipeline
     [
         typeof(SubmissionCounter), typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(TracingInterceptor),
         typeof(UnknownFieldInterceptor), typeof(WaitInterceptor), typeof(ForwardingInterceptor),
+        typeof(SeatInterceptor),
     ];
 
     /// <summary>Adds the middleware, and then one branch for each handler.</summary>
@@ -29,6 +30,7 @@ internal static class AdmissionPipeline
         application.Use(services.GetRequiredService<RequestRecorder>().RecordIfApiRequestAsync);
         application.Use(AbortedStreamLimiter.TrackRequestAsync);
         application.Use(ListenerFilter.CheckGrpcMethodAsync);
+        application.Use(services.GetRequiredService<SeatInterceptor>().DelayRejectionAsync);
         application.Use(services.GetRequiredService<RequestMemoryGuard>().GuardRequestAsync);
         application.Use(services.GetRequiredService<PeerAuthenticator>().AuthorizeRequestAsync);
         application.Use(services.GetRequiredService<ListenerFilter>().FilterRequestAsync);

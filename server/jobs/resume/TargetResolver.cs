@@ -12,24 +12,17 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed class TargetResolver(Replica node, string ns, Caller caller)
 {
-    // See JobAuthorizer.
-    private const int MaxConcurrentLookups = 4 * StoreReaders.MaxReaders;
-
-    private const int MaxTargetsPerCheapRequest = 4 * Engine.Limits.MaxWaitTargets;
-
     private readonly Dictionary<(string Name, bool IsBatch), long> _seqsByName = [];
-
-    /// <summary>Whether the jobs have so many distinct parents that looking them up is an expensive call.</summary>
-    public static bool IsExpensive(IEnumerable<V1.JobSpec> jobs) => jobs.Select(TargetNames.FromJob)
-        .OfType<TargetNames>().SelectMany(List).Distinct().Skip(MaxTargetsPerCheapRequest).Any();
 
     /// <summary>Looks up the targets that no earlier call has found.</summary>
     public async Task LookUpAsync(IEnumerable<TargetNames> names)
     {
         var lookup = new JobLookup(node);
         var missing = names.SelectMany(List).Distinct().Where(target => _seqsByName.GetValueOrDefault(target) == 0);
-        foreach (var chunk in missing.Chunk(MaxConcurrentLookups))
+        foreach (var chunk in missing.Chunk(StoreReaders.MaxReaders))
         {
+            // One request can name 100,000 targets.
+            await caller.Seat.ResumeAsync();
             var seqs = await Task.WhenAll(chunk.Select(
                 target => target.IsBatch ? FindBatchAsync(target.Name) : FindJobAsync(lookup, target.Name)));
             foreach (var (target, seq) in chunk.Zip(seqs))

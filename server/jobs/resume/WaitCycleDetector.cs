@@ -17,11 +17,16 @@ internal sealed class WaitCycleDetector(Replica node, long seq)
     // Enough for the largest batch. Beyond it the search gives up, and a cycle ends at the suspension's timeout.
     private const int MaxSteps = 2 * Limits.MaxJobsPerBatch / JobsPerStep;
 
+    // A longer search takes much time and memory, and must not keep the seats that acks need. A small batch takes one
+    // step for its jobs and one for what they await.
+    private const int StepsBeforeScan = 2;
+
     private readonly HashSet<WaitTarget> _seen = [];
     private readonly Stack<(WaitTarget Target, long AfterSeq)> _pending = [];
 
     /// <summary>Whether any of the targets cannot finish before the job does.</summary>
-    public async Task<bool> LeadsBackAsync(IEnumerable<WaitTarget> targets, CancellationToken token)
+    /// <exception cref="ThrottledException">The search is long, and too many scans are waiting.</exception>
+    public async Task<bool> LeadsBackAsync(IEnumerable<WaitTarget> targets, Seat seat, CancellationToken token)
     {
         if (!node.Host.Read(engine => engine.Waits.MayBePrerequisite(seq, engine.Batches.GetBatchNumberOfRun(seq))))
         {
@@ -31,6 +36,11 @@ internal sealed class WaitCycleDetector(Replica node, long seq)
         Push(targets);
         for (var step = 0; step < MaxSteps && _pending.Count > 0; step++)
         {
+            if (step == StepsBeforeScan)
+            {
+                await seat.EnterScanClassAsync(token);
+            }
+
             if (node.Host.Read(SearchOneStep))
             {
                 return true;

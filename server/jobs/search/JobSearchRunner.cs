@@ -1,7 +1,5 @@
-using Grpc.Core;
 using Sched.Engine;
 using Sched.Server.Membership;
-using Sched.Server.Storage;
 using Sched.V1;
 
 namespace Sched.Server.Jobs;
@@ -12,10 +10,6 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed class JobSearchRunner(Replica node)
 {
-    // The maximum number of concurrent searches. It equals the store's read concurrency, because additional searches
-    // would only hold memory while waiting for a reader.
-    private const int MaxConcurrentSearches = StoreReaders.MaxReaders;
-
     private const int MaxJobsScannedPerPage = 1_000;
     private const int MaxErrorGroups = 1_000;
 
@@ -32,41 +26,25 @@ internal sealed class JobSearchRunner(Replica node)
     private static readonly TimeSpan PageTimeLimit = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan QuickCountTimeLimit = TimeSpan.FromSeconds(1);
 
-    private readonly FairLimiter _fairLimiter = new(MaxConcurrentSearches);
-
-    public Task<ListJobsResponse> ListJobsAsync(
-        JobCondition condition, SearchCursor cursor, int pageSize, JobMapper mapper, ServerCallContext context) =>
-        RunLimitedAsync(context, () => ReadPageAsync(condition, cursor, pageSize, mapper));
-
-    public Task<CountJobsResponse> CountJobsAsync(
-        JobCondition condition, SearchCursor cursor, bool withErrors, long epochUnixMs, ServerCallContext context) =>
-        RunLimitedAsync(context, () => CountPageAsync(condition, cursor, withErrors, epochUnixMs));
-
     /// <summary>Counts jobs for at most a second. Returns 0 if it runs out of time.</summary>
-    public Task<long> CountWithTimeLimitAsync(JobCondition condition, ServerCallContext context) => RunLimitedAsync(
-        context,
-        async () =>
+    public async Task<long> CountWithTimeLimitAsync(JobCondition condition)
+    {
+        if (condition.CanUseQueueCounters)
         {
-            if (condition.CanUseQueueCounters)
-            {
-                return (await new JobStateCounter(node, condition).CountByStateAsync()).Values.Sum();
-            }
+            return (await new JobStateCounter(node, condition).CountByStateAsync()).Values.Sum();
+        }
 
-            var search = new JobSearch(node, condition, default);
-            var (startedAt, count) = (node.Time.GetTimestamp(), 0L);
-            while (search.ResumeCursor is not null && node.Time.GetElapsedTime(startedAt) < QuickCountTimeLimit)
-            {
-                count += (await search.FindNextMatchesAsync(JobsPerStep)).Count;
-            }
+        var search = new JobSearch(node, condition, default);
+        var (startedAt, count) = (node.Time.GetTimestamp(), 0L);
+        while (search.ResumeCursor is not null && node.Time.GetElapsedTime(startedAt) < QuickCountTimeLimit)
+        {
+            count += (await search.FindNextMatchesAsync(JobsPerStep)).Count;
+        }
 
-            return search.ResumeCursor is null ? count : 0;
-        });
+        return search.ResumeCursor is null ? count : 0;
+    }
 
-    /// <summary>Runs a search once fewer than the maximum number of searches are running.</summary>
-    public Task<T> RunLimitedAsync<T>(ServerCallContext context, Func<Task<T>> call) =>
-        _fairLimiter.RunLimitedAsync(context, call);
-
-    private async Task<ListJobsResponse> ReadPageAsync(
+    public async Task<ListJobsResponse> ListJobsAsync(
         JobCondition condition, SearchCursor cursor, int pageSize, JobMapper mapper)
     {
         var search = new JobSearch(node, condition, cursor);
@@ -100,7 +78,7 @@ internal sealed class JobSearchRunner(Replica node)
         bool IsFull() => page.Jobs.Count >= pageSize || bytes >= MaxPageBytes;
     }
 
-    private async Task<CountJobsResponse> CountPageAsync(
+    public async Task<CountJobsResponse> CountJobsAsync(
         JobCondition condition, SearchCursor cursor, bool withErrors, long epochUnixMs)
     {
         if (condition.CanUseQueueCounters && !withErrors)

@@ -19,8 +19,7 @@ internal sealed partial class JobEndpoint
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var condition = CreateCondition(
                 JobTypeReport.CreateRetryingFilter(request.Queue), ns, Caller.FromContext(context));
-            var response = await _searchRunner.RunLimitedAsync(
-                context, () => JobTypeReport.ComputeStatsAsync(node, condition, windowMs, epoch));
+            var response = await JobTypeReport.ComputeStatsAsync(node, condition, windowMs, epoch);
             response.Revision = index;
             return response;
         });

@@ -17,7 +17,7 @@ internal sealed partial class JobEndpoint
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateId("id", request.Id));
-            var loop = new WaitLoop(node, WaitScope.GetCancellationToken(context));
+            var loop = new WaitLoop(node, context);
             var seq = await FindJobSeqAsync(loop, ns, request.Id);
             using var run = _changeNotifier.SubscribeToRun(seq);
             await loop.StreamUpdatesAsync(
@@ -43,7 +43,7 @@ internal sealed partial class JobEndpoint
         node.Scheduler.RunAsync(async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            var loop = new WaitLoop(node, WaitScope.GetCancellationToken(context));
+            var loop = new WaitLoop(node, context);
             using var batch = await SubscribeToBatchAsync(loop, ns, request.Name, context);
             await loop.StreamUpdatesAsync(
                 batch, () => ReadBatchAsync(ns, request.Name, context), static message => message, responseStream);
@@ -53,8 +53,7 @@ internal sealed partial class JobEndpoint
     {
         var (ns, id) = (RequestDefaults.NamespaceOrDefault(request.Namespace), request.Id);
         ThrowIf(FieldValidator.ValidateId("id", id));
-        var (loop, wait) =
-            (new WaitLoop(node, WaitScope.GetCancellationToken(context)), WaitScope.ParseWaitDuration(request.Wait));
+        var (loop, wait) = (new WaitLoop(node, context), WaitScope.ParseWaitDuration(request.Wait));
         if (request.WaitForSubmit)
         {
             // Another owner's job reads as missing, so the wait for it times out like the wait for an unused ID.
@@ -73,8 +72,7 @@ internal sealed partial class JobEndpoint
     private async Task<Batch> WaitForBatchAsync(GetBatchRequest request, ServerCallContext context)
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-        var (loop, wait) =
-            (new WaitLoop(node, WaitScope.GetCancellationToken(context)), WaitScope.ParseWaitDuration(request.Wait));
+        var (loop, wait) = (new WaitLoop(node, context), WaitScope.ParseWaitDuration(request.Wait));
         using var batch = await SubscribeToBatchAsync(loop, ns, request.Name, context);
         return await loop.ReadUntilAsync<Batch>(
             batch.WaitForFinishAsync, () => ReadBatchAsync(ns, request.Name, context), WaitLoop.IsInFinalState, wait);

@@ -8,9 +8,9 @@ namespace Sched.Server.Jobs;
 /// <summary>
 /// Reads a job or batch again after each notification, for one request. A read after a notification needs no barrier,
 /// because the change has been committed. A read after a timeout does, so a deposed leader cannot report that nothing
-/// has happened. Runs on the scheduler.
+/// has happened. The request holds its seat only while it reads. Runs on the scheduler.
 /// </summary>
-internal sealed class WaitLoop(Replica node, CancellationToken token)
+internal sealed class WaitLoop(Replica node, ServerCallContext context)
 {
     // The minimum time between two updates of a stream, other than the final update. A batch may change in every entry.
     private static readonly TimeSpan MinUpdateInterval = TimeSpan.FromMilliseconds(100);
@@ -18,6 +18,8 @@ internal sealed class WaitLoop(Replica node, CancellationToken token)
     // How often a quiet stream confirms that this node still leads.
     private static readonly TimeSpan LeadershipCheckInterval = TimeSpan.FromSeconds(30);
 
+    private readonly CancellationToken _token = WaitScope.GetCancellationToken(context);
+    private readonly Seat _seat = Caller.FromContext(context).Seat;
     private readonly long _startTimestamp = node.WaitTimeProvider.GetTimestamp();
     private bool _needsReadBarrier = true;
     private bool _hasTimedOut;
@@ -25,15 +27,17 @@ internal sealed class WaitLoop(Replica node, CancellationToken token)
     public static bool IsInFinalState(IMessage message) => message
         is Job { State: > JobState.Leased } or Batch { State: BatchState.Done or BatchState.BatchCancelled };
 
-    /// <summary>Makes sure that the next read is not stale.</summary>
+    /// <summary>Makes sure that the next read has a seat and is not stale.</summary>
     /// <exception cref="Engine.Applier.NotLeaderException">This node is no longer the leader.</exception>
     public async Task EnsureFreshReadAsync()
     {
         if (_needsReadBarrier || !node.IsLeading)
         {
-            await node.Runtime.ReadBarrierAsync(token);
+            await _seat.ReleaseFor(node.Runtime.ReadBarrierAsync(_token));
             _needsReadBarrier = false;
         }
+
+        await _seat.ResumeAsync();
     }
 
     /// <summary>Returns the first value that is done, or the current value when the time has run out.</summary>
@@ -91,7 +95,7 @@ internal sealed class WaitLoop(Replica node, CancellationToken token)
             if (keyOf(value) is var key && !key.Equals(lastSentKey))
             {
                 lastSentKey = key;
-                await stream.WriteAsync(value, CancellationToken.None);
+                await _seat.ReleaseFor(stream.WriteAsync(value, CancellationToken.None));
             }
 
             return IsInFinalState(value);
@@ -100,9 +104,10 @@ internal sealed class WaitLoop(Replica node, CancellationToken token)
 
     private async Task<bool> CompletesWithinAsync(Task notified, TimeSpan timeout)
     {
-        await notified.WaitAsync(timeout, node.WaitTimeProvider, token)
+        _seat.Release();
+        await notified.WaitAsync(timeout, node.WaitTimeProvider, _token)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-        token.ThrowIfCancellationRequested();
+        _token.ThrowIfCancellationRequested();
         return notified.IsCompleted;
     }
 }

@@ -20,7 +20,7 @@ internal sealed partial class ScheduleEndpoint
                 ? null
                 : InvalidField("etag", "it is not valid. Read the calendar again and send its current etag."));
             var put = await RunCalendarQueryAsync(
-                context, () => CalendarCodec.ToPutCommand(ns, request.Calendar) with { Revision = revision });
+                () => CalendarCodec.ToPutCommand(ns, request.Calendar) with { Revision = revision });
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var (known, code) = node.Host.Read(
                 engine => (engine.Calendars.Find(ns, put.Name), engine.Calendars.ValidatePut(put)));
@@ -35,7 +35,7 @@ internal sealed partial class ScheduleEndpoint
             if (code == ResultCode.Done && !request.ValidateOnly)
             {
                 ThrowIf(node.NewWorkRejection);
-                code = (await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, put)).Result.Code;
+                code = (await node.ProposeAsync(Caller.FromContext(context), put)).Result.Code;
             }
 
             ThrowIf(code == ResultCode.RevisionConflict
@@ -87,8 +87,8 @@ internal sealed partial class ScheduleEndpoint
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
-            var applied = await node.Runtime.ProposeAsync(
-                Caller.FromContext(context).DisplayName, new DeleteCalendar(ns, request.Name));
+            var applied = await node.ProposeAsync(
+                Caller.FromContext(context), new DeleteCalendar(ns, request.Name));
             ThrowIf(applied.Result.Code switch
             {
                 ResultCode.CalendarNotFound => null,
@@ -126,9 +126,8 @@ internal sealed partial class ScheduleEndpoint
         ScheduleView[] views =
             [.. ids.Select(id => node.Host.Read(engine => engine.Schedules.Find(id))).OfType<ScheduleView>()];
         Array.Sort(views, static (one, other) => one.Revision.CompareTo(other.Revision));
-        var revisions = views.Length == 0
-            ? []
-            : await node.RecordReader.ReadJobsAsync(Array.ConvertAll(views, static view => view.Revision));
+        var revisions =
+            await node.RecordReader.ReadWithoutSpecsAsync(Array.ConvertAll(views, static view => view.Revision));
         return (count, [.. views.Zip(revisions).Where(static user => user.Second.ScheduleTemplate is not null)]);
     }
 
@@ -140,7 +139,7 @@ internal sealed partial class ScheduleEndpoint
             put.Namespace, put.Name, CalendarChangePreview.MaxPreviewedSchedules);
         var (zones, nowUnixMs) = (node.TimeZones, epoch + node.Runtime.NowMs);
         into.IsPartial = count > CalendarChangePreview.MaxPreviewedSchedules;
-        await RunCalendarQueryAsync(context, () =>
+        await RunCalendarQueryAsync(() =>
         {
             var schedules = Array.FindAll(users, static user => !user.View.IsBackfill);
             var preview = new CalendarChangePreview(

@@ -152,8 +152,8 @@ internal sealed partial class ScheduleEndpoint
         }
 
         var (ns, caller) = (request.Namespace, Caller.FromContext(context));
-        var applied = await node.Runtime.ProposeAsync(
-            caller.DisplayName, new ClaimScheduleSet(ns, request.Set, request.Build)
+        var applied = await node.ProposeAsync(
+            caller, new ClaimScheduleSet(ns, request.Set, request.Build)
             {
                 Owner = caller.GetUniqueKeyOwner(ns),
                 Process = request.Process,

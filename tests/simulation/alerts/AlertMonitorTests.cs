@@ -1,5 +1,7 @@
 using System.Text;
 using Sched.Engine;
+using Sched.Leader;
+using Sched.Server.Requests;
 using Sched.Tests.Simulation.Leader;
 using Xunit;
 
@@ -290,6 +292,28 @@ public sealed class AlertMonitorTests : IDisposable
         _cluster.ChangeLeader();
         _cluster.Leader.Rest(TimeSpan.FromHours(1));
         Assert.Equal(isAlert ? ["QUEUE_FLOODED mail"] : [], _cluster.Open);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(60, true)]
+    public void Rejections_that_persist_fire_an_alert_for_their_namespace(int seconds, bool isAlert)
+    {
+        var caller = new Caller(Principal.Nobody, "") { Namespace = "default" };
+        for (var second = 0; second < seconds; second++)
+        {
+            var rejected = _cluster.Admission.RunAsync<bool>(
+                caller, new(V1.AdmissionClass.Scan), static () => throw new OverloadedException(), default);
+            Assert.NotNull(rejected.Exception);
+            _cluster.Leader.Rest(TimeSpan.FromSeconds(1));
+        }
+
+        _cluster.Leader.Rest(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(
+            isAlert ? [("default", "NAMESPACE_THROTTLED", "scan")] : [],
+            _cluster.Opened.Select(static alert => (alert.Key.Namespace, alert.Key.Kind, alert.Cause)));
+        Assert.Empty(_cluster.Open);
     }
 
     [Fact]

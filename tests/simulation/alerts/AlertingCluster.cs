@@ -7,6 +7,7 @@ using Sched.Server.Health;
 using Sched.Server.Membership;
 using Sched.Server.Monitors;
 using Sched.Server.Peers;
+using Sched.Server.Requests;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
 using Sched.Testing;
@@ -38,6 +39,9 @@ internal sealed class AlertingCluster : IDisposable
 
     /// <summary>The current leader's tracker of jobs that workers have released.</summary>
     public ReleasedJobTracker Returned { get; private set; } = null!;
+
+    /// <summary>The current leader's admission of requests.</summary>
+    public AdmissionController Admission { get; private set; } = null!;
 
     /// <summary>All alerts that have fired, in order.</summary>
     public IReadOnlyList<Alert> Opened => _opened;
@@ -115,7 +119,7 @@ internal sealed class AlertingCluster : IDisposable
     private Func<Task> Watch()
     {
         var (self, status, node, peers) = NewNode(Leader, Reader, ["n1"]);
-        Returned = node.ReleasedJobs;
+        (Returned, Admission) = (node.ReleasedJobs, node.Admission);
         var monitor = new AlertMonitor(node, status.Alerts, peers, self.Loggers);
         monitor.Start();
         return () => monitor.DisposeAsync().AsTask();

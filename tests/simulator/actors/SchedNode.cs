@@ -335,11 +335,12 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
             new ErrorInterceptor(_status, errors),
             new AccessInterceptor(authenticator, streams),
             new WaitInterceptor(self, _status, streams, new Server.Platform.MemoryBudget(limitBytes: 0)),
-            new ForwardingInterceptor(_route, tokens, Process.Scheduler));
+            new ForwardingInterceptor(_route, tokens, Process.Scheduler),
+            new SeatInterceptor(_replica));
         var outputs = new OutputReplicator(localStore: null, _peers, self.Time);
         var jobs = new JobEndpoint(_replica, outputs);
         var changes = new MembershipChanger(self, Runtime, _peers, this, _reports, leadershipTransfer);
-        var forwarded = new ForwardedRequestHandler(_route, jobs, errors, authenticator, tokens);
+        var forwarded = new ForwardedRequestHandler(_replica, _route, jobs, errors, authenticator, tokens);
         JobService.BindService(server, jobs);
         ScheduleService.BindService(server, new ScheduleEndpoint(_replica));
         StreamingWorkerService.Bind(server, new WorkerEndpoint(_replica, _status, _route, outputs, self.Loggers));

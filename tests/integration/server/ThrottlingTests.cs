@@ -1,0 +1,76 @@
+using Sched.Tests.Integration.Access;
+using Sched.Tests.Integration.Raft;
+using Sched.V1;
+using Xunit;
+
+namespace Sched.Tests.Integration.Server;
+
+/// <summary>The tests take a namespace's seats themselves, as slow requests would.</summary>
+public sealed class ThrottlingTests : IAsyncDisposable
+{
+    private const int ScanSeats = 4;
+    private const int ItemSeats = 32;
+    private const int SubmitSeats = 1_024;
+
+    private readonly SecuredNode _node = new();
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_backlog_of_scans_rejects_only_the_namespaces_own_scans()
+    {
+        var (tenant, admin) = (await _node.TokenAsync("t", Role.Operate), await _node.TokenAsync("a", Role.Admin));
+        var release = TakeSeats(AdmissionClass.Scan, ScanSeats);
+        var queued = tenant.ReasonAsync("GET /v1/queues");
+        await Eventually.Holds(() => _node.Node.CountWaitingForSeats(AdmissionClass.Scan) == 1, "a list waits");
+        _node.Node.MoveTo(_node.Node.Now + TimeSpan.FromSeconds(2));
+
+        Assert.Equal("OVERLOADED", await tenant.ReasonAsync("GET /v1/jobs"));
+        Assert.Equal("", await admin.ReasonAsync("GET /v1/jobs"));
+        Assert.Equal("", await tenant.ReasonAsync("POST /v1/jobs", "{'type': 't'}"));
+
+        release();
+        Assert.Equal("", await queued);
+    }
+
+    [Fact]
+    public async Task A_thousand_long_polls_share_one_free_seat()
+    {
+        var tenant = await _node.TokenAsync("t", Role.Operate);
+        await tenant.MustAsync("POST /v1/jobs", "{'id': 'j', 'type': 't'}");
+        TakeSeats(AdmissionClass.Item, ItemSeats - 1);
+
+        var waits = Task.WhenAll(Enumerable.Range(0, 1_000).Select(_ => tenant.MustAsync("GET /v1/jobs/j?wait=60s")));
+        await Eventually.Holds(() => _node.Node.OpenWaitCount == 1_000, "all long polls have arrived");
+        await tenant.MustAsync("POST /v1/jobs:cancel", "{'ids': ['j']}");
+
+        Assert.All(await waits, static job => Assert.Equal("CANCELLED", (string?)job["state"]));
+    }
+
+    [Fact]
+    public async Task A_request_holds_no_seat_while_its_command_is_replicated()
+    {
+        var tenant = await _node.TokenAsync("t", Role.Operate);
+        TakeSeats(AdmissionClass.Submit, SubmitSeats - 1);
+        var (proposed, committed) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await _node.Node.WhenIdleAsync(clockMoves: false);
+        _node.Node.Log.Delay = () =>
+        {
+            proposed.TrySetResult();
+            return committed.Task;
+        };
+
+        var submitting = tenant.ReasonAsync("POST /v1/jobs", "{'type': 't'}");
+        await proposed.Task.WaitAsync(Stop);
+        var releaseLastSeat = TakeSeats(AdmissionClass.Submit, 1);
+
+        releaseLastSeat();
+        committed.SetResult();
+        Assert.Equal("", await submitting);
+    }
+
+    public ValueTask DisposeAsync() => _node.DisposeAsync();
+
+    private Action TakeSeats(AdmissionClass admissionClass, int count) =>
+        _node.Node.TakeSeats("default", admissionClass, count);
+}
