@@ -224,6 +224,10 @@ bench-sustained: build publish
 bench-tenants: build
 	@$(OUTPUT)/ClusterBench/release/cluster-bench tenants
 
+# Flood each RPC from one namespace and measure another; ten minutes. ARGS="--secs N --rpcs ListJobs,Work"
+bench-isolation: build
+	@$(OUTPUT)/ClusterBench/release/cluster-bench isolation $(ARGS)
+
 # Check the weights and limits of 100,000 keys. ARGS="--part shares|limits" selects one part.
 bench-keys: build
 	@$(OUTPUT)/ClusterBench/release/cluster-bench keys $(ARGS)

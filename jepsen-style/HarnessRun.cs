@@ -71,6 +71,13 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
     public Task<LocalCluster> StartThreeAsync(CancellationToken cancellation) =>
         StartAsync(new LocalCluster(schedd, directory), cancellation);
 
+    /// <summary>Starts nodes that require API tokens.</summary>
+    public Task<LocalCluster> StartWithTokensAsync(int nodes, CancellationToken cancellation)
+    {
+        _cluster = new LocalCluster(schedd, directory, nodes) { Timeout = LargeStartTimeout };
+        return StartAsync(_cluster.RequireTokens(), cancellation);
+    }
+
     /// <summary>Configures each of three nodes with the given action, but starts only the first node.</summary>
     public async Task<LocalCluster> StartFirstAsync(Action<LocalNode> prepare, CancellationToken cancellation)
     {

@@ -1,3 +1,4 @@
+using Sched.ClusterBench.Isolation;
 using Sched.ClusterBench.Peers;
 using Sched.JepsenStyle;
 
@@ -24,6 +25,7 @@ internal static class BenchCommand
         ["idle"] = new(IdleNodes.MeasureAsync, "--minutes"),
         ["fleet"] = new(IdleFleet.MeasureAsync, "--workers", "--secs"),
         ["tenants"] = new(TenantIsolationBenchmark.MeasureAsync, "--jobs", "--ready"),
+        ["isolation"] = new(IsolationBenchmark.MeasureAsync, "--secs", "--rpcs", "--nodes"),
         ["keys"] = new(KeyLoad.MeasureAsync, "--keys", "--overrides", "--starts", "--part"),
         ["hold"] = new(ScheduleFootprintBenchmark.MeasureAsync, "--schedules"),
         ["dashboard"] = new(DashboardBenchmark.MeasureAsync, "--jobs", "--keys", "--schedules"),
@@ -34,6 +36,7 @@ internal static class BenchCommand
     /// <summary>Starts the named benchmark. Returns null for an unknown name.</summary>
     public static Task<bool>? TryRun(string name, ReadOnlyMemory<string> words, CancellationToken cancellation) =>
         name == "compare" ? Comparison.MeasureAsync(words, cancellation)
+        : name == NoisyTenant.CommandName ? NoisyTenant.RunAsync(cancellation)
         : Measurements.TryGetValue(name, out var kind) ? HarnessRun.RunAsync(kind, words, cancellation)
         : null;
 }

@@ -23,6 +23,8 @@ const string Usage = """
       idle [--minutes 10]                   resource usage of three idle nodes
       fleet [--workers 2000] [--secs 60]    overhead of idle workers
       tenants [--jobs 200] [--ready 100000] one tenant's latency during another tenant's spike
+      isolation [--secs 5] [--rpcs A,B] [--nodes 3]
+          One tenant's start latency while another tenant floods each RPC for --secs.
       keys [--keys 100000] [--overrides KEYS/10] [--starts 1000000] [--part shares|limits]
           Each weight's share of the starts, the CPU cost of weights, and per-key limits through leader kills.
       hold [--schedules 1000000]            memory per schedule

@@ -1,19 +1,47 @@
+using System.Security.Cryptography;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
 
 namespace Sched.JepsenStyle.Cluster;
 
-/// <summary>The cluster of a demo or benchmark. Its nodes list each other, and need no tokens.</summary>
+/// <summary>The cluster of a demo or benchmark. Its nodes list each other, and by default need no tokens.</summary>
 internal sealed class LocalCluster(string schedd, string directory, int nodes = 3)
     : ProcessCluster<LocalNode>([.. Enumerable.Range(1, nodes).Select(i => new LocalNode($"n{i}", directory))])
 {
     // The maximum number of jobs per request.
     private const int BlockJobs = 1_000;
 
+    private string? _adminToken;
+
     public string[] Endpoints => [.. Nodes.Select(node => $"http://{node.Address}")];
 
     public override SchedClient NewClient() =>
-        new(new SchedClientOptions { Endpoints = Endpoints, MaxJobsPerRequest = BlockJobs });
+        new(new SchedClientOptions { Endpoints = Endpoints, MaxJobsPerRequest = BlockJobs, Token = _adminToken });
+
+    /// <summary>Makes the nodes require API tokens. Call this before they start.</summary>
+    public LocalCluster RequireTokens()
+    {
+        _adminToken = V1.IssuedToken.NewSecret();
+        string[] access =
+        [
+            "--secret-file", WritePrivate("secret", RandomNumberGenerator.GetHexString(64, lowercase: true)),
+            "--bootstrap-token-file", WritePrivate("token", _adminToken),
+        ];
+        Array.ForEach(Nodes, node => node.Access = access);
+        return this;
+
+        string WritePrivate(string name, string text)
+        {
+            var path = Path.Combine(directory, name);
+            File.WriteAllText(path, text);
+            if (!OperatingSystem.IsWindows())
+            {
+                File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            }
+
+            return path;
+        }
+    }
 
     /// <summary>Starts a new cluster and waits for a leader.</summary>
     public async Task<LocalNode> StartAsync(CancellationToken cancellation)
