@@ -71,10 +71,11 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
     public Task<LocalCluster> StartThreeAsync(CancellationToken cancellation) =>
         StartAsync(new LocalCluster(schedd, directory), cancellation);
 
-    /// <summary>Starts nodes that require API tokens.</summary>
-    public Task<LocalCluster> StartWithTokensAsync(int nodes, CancellationToken cancellation)
+    /// <summary>Starts nodes that require API tokens, after configuring each with the given action.</summary>
+    public Task<LocalCluster> StartWithTokensAsync(int nodes, Action<LocalNode> prepare, CancellationToken cancellation)
     {
         _cluster = new LocalCluster(schedd, directory, nodes) { Timeout = LargeStartTimeout };
+        Array.ForEach(_cluster.Nodes, prepare);
         return StartAsync(_cluster.RequireTokens(), cancellation);
     }
 

@@ -15,6 +15,11 @@ internal static class IsolationBenchmark
 {
     private const double MaxStartP99Ms = 1_000;
     private const long MaxNodeBytes = 1L << 30;
+
+    // A node sizes its caches, and the runtime its garbage, for the memory that they have. So the nodes get a heap that
+    // fits the budget, as they would in a container. Their resident memory is measured all the same.
+    private const long MaxHeapBytes = MaxNodeBytes * 3 / 4;
+
     private const int WorstCount = 5;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -23,7 +28,9 @@ internal static class IsolationBenchmark
     {
         var duration = TimeSpan.FromSeconds(harness.Options.Number("--secs", 5, 1, 600));
         var methods = SelectMethods(harness.Options.Text("--rpcs"));
-        var cluster = await harness.StartWithTokensAsync(harness.Options.Number("--nodes", 3, 1, 5), cancellation);
+        var cluster = await harness.StartWithTokensAsync(
+            harness.Options.Number("--nodes", 3, 1, 5),
+            static node => node.Environment["DOTNET_GCHeapHardLimit"] = $"{MaxHeapBytes:x}", cancellation);
         using var admin = cluster.NewClient();
         await admin.PutNamespaceAsync(QuietTenant.Namespace, cancellation: cancellation);
         await admin.PutNamespaceAsync(NoisyRequests.Namespace, cancellation: cancellation);
@@ -126,8 +133,8 @@ internal static class IsolationBenchmark
         /// <summary>The gRPC status codes that the noisy tenant has received, with their counts.</summary>
         public string NoisyStatuses { get; init; } = "";
 
-        /// <summary>A request that the node refuses to work on would prove nothing, so it fails the run.</summary>
+        /// <summary>An illegal request proves nothing, and an internal error may be a lack of memory.</summary>
         public bool Passed => StartP99Ms < MaxStartP99Ms && NotStarted == 0 && LostLeases == 0
-            && PeakNodeMb <= MaxNodeBytes >> 20 && !NoisyTenant.HasIllegalRequest(NoisyStatuses);
+            && PeakNodeMb <= MaxNodeBytes >> 20 && !NoisyTenant.HasUnexpectedStatus(NoisyStatuses);
     }
 }

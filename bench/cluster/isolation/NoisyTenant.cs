@@ -26,9 +26,10 @@ internal sealed class NoisyTenant(HttpClient http, string appToken, string opera
 
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(2);
 
-    private static readonly StatusCode[] IllegalStatuses =
+    private static readonly StatusCode[] UnexpectedStatuses =
     [
         StatusCode.InvalidArgument, StatusCode.PermissionDenied, StatusCode.Unauthenticated, StatusCode.Unimplemented,
+        StatusCode.Internal,
     ];
 
     public static async Task<bool> RunAsync(CancellationToken cancellation)
@@ -64,9 +65,9 @@ internal sealed class NoisyTenant(HttpClient http, string appToken, string opera
             new(new SchedClientOptions { Endpoints = [leader!], Token = token, Timeout = DrainTimeout });
     }
 
-    /// <summary>Whether the statuses of a flood show that the node did not accept its requests as legal.</summary>
-    public static bool HasIllegalRequest(string statuses) =>
-        Array.Exists(IllegalStatuses, code => statuses.Contains($"{code}", StringComparison.Ordinal));
+    /// <summary>Whether the statuses of a flood show an illegal request or an internal error.</summary>
+    public static bool HasUnexpectedStatus(string statuses) =>
+        Array.Exists(UnexpectedStatuses, code => statuses.Contains($"{code}", StringComparison.Ordinal));
 
     // Each request waits behind the namespace's remaining submissions or commands, which would disturb the next RPC.
     private static async Task DrainAsync(SchedClient client, CancellationToken cancellation)

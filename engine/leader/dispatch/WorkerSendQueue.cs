@@ -32,11 +32,18 @@ internal sealed partial class WorkerSendQueue(
                 block.Queue, block.Runs[i], block.FirstToken.Plus(i), block.RunTimeoutMs, block.DeadlineMs);
         }
 
-        Enqueue(block.FirstToken, leases);
+        _ = LoadAndSendLeasesAsync(BeginBlock(), block.FirstToken, leases);
     }
 
-    /// <summary>Resends leases from one queue.</summary>
-    public void Enqueue(LeaseView[] leases) => Enqueue(FencingToken.None, leases);
+    /// <summary>
+    /// Returns a function that resends leases from one queue, unless the connection is closed by then. Later notices
+    /// wait for it.
+    /// </summary>
+    public Func<Task> PrepareResend(LeaseView[] leases)
+    {
+        var number = BeginBlock();
+        return () => LoadAndSendLeasesAsync(number, FencingToken.None, leases);
+    }
 
     /// <inheritdoc cref="IWorkerSink.SendRecall"/>
     public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
@@ -69,18 +76,19 @@ internal sealed partial class WorkerSendQueue(
         _pendingNotices.Clear();
     }
 
-    private void Enqueue(FencingToken firstToken, LeaseView[] leases)
+    private long BeginBlock()
     {
-        if (!_isClosed)
-        {
-            _ = LoadAndSendLeasesAsync(firstToken, leases);
-        }
+        _loadingBlockNumbers.Add(++_lastBlockNumber);
+        return _lastBlockNumber;
     }
 
-    private async Task LoadAndSendLeasesAsync(FencingToken firstToken, LeaseView[] leases)
+    private async Task LoadAndSendLeasesAsync(long number, FencingToken firstToken, LeaseView[] leases)
     {
-        var number = ++_lastBlockNumber;
-        _loadingBlockNumbers.Add(number);
+        if (_isClosed)
+        {
+            return;
+        }
+
         try
         {
             var block = await payloads.LoadLeasedJobsAsync(firstToken, leases, () => !_isClosed);

@@ -5,6 +5,9 @@ namespace Sched.Leader;
 /// <summary>Workers that resume their session over a new connection.</summary>
 internal sealed partial class SessionTracker
 {
+    // The first resend of each queue is running.
+    private readonly Dictionary<uint, Queue<Func<Task>>> _resendsByNamespace = [];
+
     private SessionConnection ResumeSession(LiveSession session, string caller, WorkerHello hello, IWorkerSink sink)
     {
         Invariant.Holds(!session.IsExpiring);
@@ -31,7 +34,7 @@ internal sealed partial class SessionTracker
             FirstOwnToken = all.Select(static lease => lease.Token.Value + 1).DefaultIfEmpty().Max(),
             LostLeaseTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
         };
-        RedeliverMissedLeases(session.Connection, leases, hello.HeldTokens);
+        RedeliverMissedLeases(session.NamespaceId, session.Connection, leases, hello.HeldTokens);
 
         // The worker may have missed a cancellation or a recall while it was disconnected.
         RepeatCancellations(session.Connection, leases);
@@ -77,8 +80,8 @@ internal sealed partial class SessionTracker
     }
 
     // Resends the session's leases that the reconnecting worker did not report as held, which means that it never
-    // received them.
-    private static void RedeliverMissedLeases(SessionConnection connection, List<LeaseView> leases, long[] heldTokens)
+    // received them. A short request can ask for megabytes again and again, so a namespace reads one block at a time.
+    private void RedeliverMissedLeases(uint ns, SessionConnection connection, List<LeaseView> leases, long[] heldTokens)
     {
         var held = heldTokens.ToHashSet();
         var missed = leases.Where(lease => !held.Contains(lease.Token.Value));
@@ -86,8 +89,31 @@ internal sealed partial class SessionTracker
         {
             foreach (var part in queue.Chunk(Limits.MaxRunsPerGrant))
             {
-                connection.SendQueue.Enqueue(part);
+                ResendInTurn(ns, connection.SendQueue.PrepareResend(part));
             }
+        }
+    }
+
+    private void ResendInTurn(uint ns, Func<Task> resend)
+    {
+        if (!_resendsByNamespace.TryGetValue(ns, out var resends))
+        {
+            _resendsByNamespace[ns] = resends = new Queue<Func<Task>>();
+        }
+
+        resends.Enqueue(resend);
+        if (resends.Count == 1)
+        {
+            _backgroundTasks.ObserveFailure(RunResendsAsync(resends));
+        }
+    }
+
+    private static async Task RunResendsAsync(Queue<Func<Task>> resends)
+    {
+        while (resends.TryPeek(out var resend))
+        {
+            await resend();
+            resends.Dequeue();
         }
     }
 }

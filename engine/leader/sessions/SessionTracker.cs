@@ -127,6 +127,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _sessions.Clear();
         _uncertainOpenIds.Clear();
+        _resendsByNamespace.Clear();
         _inheritedSessionsByWorker = null;
         foreach (var pending in _pendingKeepAlives)
         {

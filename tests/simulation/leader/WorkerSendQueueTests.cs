@@ -56,6 +56,18 @@ public sealed class WorkerSendQueueTests : IDisposable
     }
 
     [Fact]
+    public void A_resend_holds_back_later_notices_and_reads_nothing_once_its_connection_is_closed()
+    {
+        LeaseView[] leases = [new(1, Block(1).Runs[0], new FencingToken(1), 1_000, 2_000)];
+        var resend = _outbox.PrepareResend(leases);
+        _outbox.Enqueue(Notice(1));
+        Assert.Empty(_sent);
+
+        _outbox.CloseSilently();
+        Assert.True(resend().IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public void A_recall_waits_for_earlier_leases()
     {
         _outbox.Enqueue(Block(1));
