@@ -75,6 +75,9 @@ public sealed class WaitQueries
     public (long InCluster, long InNamespace) CountSavedStates(string ns) =>
         (_savedStates.Count, _queues.TryFindNamespace(ns, out var state) ? state.SavedStateCount : 0);
 
+    /// <inheritdoc cref="WaitTable.CountMostQueuedUpdates"/>
+    public int CountMostQueuedUpdates() => _waits.CountMostQueuedUpdates();
+
     /// <summary>Whether a job's ID and outcome are kept beyond its retention, as a target or a child.</summary>
     public bool IsPinned(long seq) => _pins.IsPinned(seq);
 }

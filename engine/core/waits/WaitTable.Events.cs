@@ -19,6 +19,12 @@ internal sealed partial class WaitTable
 
     public int EventCount => _events.Count;
 
+    /// <summary>The most updates that are queued for one target of one wait. This takes time for each event.</summary>
+    public int CountMostQueuedUpdates() => _events.GroupBy(static change => change.Target)
+        .Select(static events => events.Max(
+            one => events.Count(other => other.NextWait <= one.NextWait && one.NextWait <= other.LastWait)))
+        .DefaultIfEmpty().Max();
+
     /// <summary>
     /// Queues a change for the target's current waits. Later waits start with the new status. However often the target
     /// fails and is requeued, at most its first failure and its latest status wait behind the pass in progress.

@@ -16,11 +16,14 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     // What the leader holds for each job or schedule that a waiting change names, including the request.
     private const int BytesPerChangedItem = 256;
 
+    private static readonly List<(int, long)> NoParts = [];
+
     private readonly TaskCompletionSource<AppliedCommand> _completion = new();
     private Command _originalCommand = command;
 
     // The combined result and item count of the parts applied so far.
     private Result? _partialResult;
+    private List<(int EndItem, long LogIndex)>? _appliedParts;
     private int _appliedItemCount;
 
     public ulong Id => id;
@@ -64,6 +67,9 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         _ => 0,
     };
 
+    /// <summary>Whether the read budget of the last entry ended before the command's last item.</summary>
+    public bool WasCutShort { get; private set; }
+
     /// <summary>Whether earlier commands had spent the read budget of the last entry, so no item was applied.</summary>
     public bool WasPassedOver { get; private set; }
 
@@ -89,7 +95,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     /// </summary>
     public void RecordResult(Result result, long index, long clockMs)
     {
-        WasPassedOver = result is { IsCutShort: true, Items: [] };
+        (WasCutShort, WasPassedOver) = (result.IsCutShort, result is { IsCutShort: true, Items: [] });
         if (WasPassedOver)
         {
             // Commands that wait for the read budget must not fill the entries.
@@ -100,6 +106,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         if (result.IsCutShort || !ReferenceEquals(Command, _originalCommand))
         {
             var count = AddPartialResult(result);
+            (_appliedParts ??= []).Add((_partialResult!.Items.Length, index));
 
             // Items are usually of similar size, so start the next part at three times the previous item count.
             // TryHalveCommand then halves it until it fits.
@@ -109,10 +116,10 @@ internal sealed class Proposal(ulong id, string caller, Command command)
                 return;
             }
 
-            result = _partialResult!;
+            result = _partialResult;
         }
 
-        _completion.TrySetResult(new AppliedCommand(result, index, clockMs));
+        _completion.TrySetResult(new AppliedCommand(result, index, clockMs) { Parts = _appliedParts ?? NoParts });
     }
 
     public void Fail(Exception error)

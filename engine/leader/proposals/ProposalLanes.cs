@@ -23,7 +23,8 @@ internal sealed partial class ProposalLanes : IDisposable
     private readonly SubmitBacklog _submitBacklog;
     private readonly AckDelay _ackDelay;
 
-    // Submits that did not fit into the last entry, and the remaining parts of submits that are too large for it.
+    // What goes first in the next entry: submits that did not fit into the last entry, the remaining parts of submits
+    // that are too large for one, and commands that the read budget passed over.
     private readonly Queue<Proposal> _carryOverQueue = new();
     private readonly Stack<EntryWriter> _freeEntryWriters = new();
     private ICommandSource[] _commandSources = [];
@@ -189,22 +190,15 @@ internal sealed partial class ProposalLanes : IDisposable
         Invariant.Holds(applied.Results.Length == entry.Proposals.Count);
         entry.CompleteProposals(applied);
         NotifyEntryFinished(entry);
-
-        // Commands take turns at the read budget.
-        foreach (var unfinished in entry.Proposals.Where(static proposal => !proposal.Completion.IsCompleted)
-            .OrderBy(static proposal => !proposal.WasPassedOver))
+        foreach (var unfinished in entry.Proposals.Where(static proposal => !proposal.Completion.IsCompleted))
         {
-            if (entry.Term != _term)
+            if (entry.Term == _term)
             {
-                unfinished.Fail(new NotLeaderException());
-            }
-            else if (unfinished.Command is SubmitJobs or SubmitBlock)
-            {
-                _carryOverQueue.Enqueue(unfinished);
+                EnqueueRemainder(unfinished);
             }
             else
             {
-                _controlBacklog.AddRemainder(unfinished);
+                unfinished.Fail(new NotLeaderException());
             }
         }
     }
@@ -287,6 +281,26 @@ internal sealed partial class ProposalLanes : IDisposable
         MinMs = Math.Min(wait.MinMs + lagMs, Limits.MaxSuspensionMs),
         TimeoutMs = Math.Min(wait.TimeoutMs + lagMs, Limits.MaxSuspensionMs),
     };
+
+    // Owners take turns at the read budget: of the commands that got none of it, one per owner goes first next time.
+    private void EnqueueRemainder(Proposal proposal)
+    {
+        var isSubmit = proposal.Command is SubmitJobs or SubmitBlock;
+        if (proposal.WasCutShort
+            ? proposal.WasPassedOver && !_carryOverQueue.Any(each => each.Owner == proposal.Owner)
+            : isSubmit)
+        {
+            _carryOverQueue.Enqueue(proposal);
+        }
+        else if (isSubmit)
+        {
+            _submitBacklog.AddRemainder(proposal);
+        }
+        else
+        {
+            _controlBacklog.AddRemainder(proposal);
+        }
+    }
 
     private void FlushQueuedCommands()
     {

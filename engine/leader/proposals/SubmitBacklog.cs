@@ -23,15 +23,21 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     /// </exception>
     public void Add(Proposal proposal)
     {
-        var namespaceName = GetNamespace(proposal);
-        var isNew = !_sizesByNamespace.TryGetValue(namespaceName, out var size);
+        var isNew = !_sizesByNamespace.TryGetValue(GetNamespace(proposal), out var size);
         if (IsBacklogShareFull(_totalSize, shareCount: 1)
             && IsBacklogShareFull(size, shareCount: _sizesByNamespace.Count + (isNew ? 1 : 0)))
         {
             throw new OverloadedException();
         }
 
-        _sizesByNamespace[namespaceName] = size.Plus(proposal);
+        AddRemainder(proposal);
+    }
+
+    /// <summary>Adds a submit whose earlier parts were applied, and which therefore must not be rejected.</summary>
+    public void AddRemainder(Proposal proposal)
+    {
+        var namespaceName = GetNamespace(proposal);
+        _sizesByNamespace[namespaceName] = _sizesByNamespace.GetValueOrDefault(namespaceName).Plus(proposal);
         _totalSize = _totalSize.Plus(proposal);
         _queuedProposals.Enqueue(namespaceName, proposal);
     }

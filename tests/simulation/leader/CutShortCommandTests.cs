@@ -1,5 +1,6 @@
 using Sched.Engine;
 using Sched.Engine.Applier;
+using Sched.Leader;
 using Xunit;
 
 namespace Sched.Tests.Simulation.Leader;
@@ -73,6 +74,46 @@ public sealed class CutShortCommandTests : IDisposable
 
         Assert.Equal(Count, Assert.Single(results[1].Items).RunSeq);
         Assert.Equal(2, _entries.Count(static entry => entry.Entry.Commands.Any(static each => each is CancelByKey)));
+    }
+
+    [Fact]
+    public void A_flood_of_repeated_submits_does_not_starve_another_owners_read()
+    {
+        const int Floods = 20;
+        var floods = 0;
+        _leader.Run(async () =>
+        {
+            var flooding = Task.WhenAll(Enumerable.Range(0, Floods).Select(async _ =>
+            {
+                await _leader.Runtime.ProposeAsync("test", new SubmitBlock(Namespace, "q", Block), "noisy");
+                floods++;
+            }));
+            await _leader.Runtime.ProposeAsync("test", new AdvanceTime(0));
+            var first = _entries.Count;
+            await _leader.Runtime.ProposeAsync("test", new CancelByKey(Namespace, "key"u8.ToArray()), "quiet");
+
+            Assert.InRange(_entries.Count - first, 1, 3 * new LeaderOptions().MaxEntriesInFlight);
+            Assert.InRange(floods, 0, Floods / 2);
+            await flooding;
+        });
+    }
+
+    [Fact]
+    public void Each_item_names_the_entry_that_applied_it()
+    {
+        AppliedCommand? applied = null;
+        var cancel = new CancelJobs(Namespace, Ids, Force: false);
+        _leader.Run(async () => applied = await _leader.Runtime.ProposeAsync("test", cancel));
+
+        long[] expected =
+        [
+            .. from entry in _entries
+               from pair in entry.Entry.Commands.Zip(entry.Results)
+               where pair.First is CancelJobs
+               from item in pair.Second.Items
+               select entry.Index,
+        ];
+        Assert.Equal(expected, Enumerable.Range(0, Count).Select(applied!.GetLogIndex));
     }
 
     [Fact]

@@ -12,9 +12,6 @@ internal sealed partial class ClientActor
     // More than one log entry may read.
     private const int LargeJobCount = (Engine.Limits.MaxReadBytesPerEntry / Engine.Limits.MaxPayloadBytes) + 8;
 
-    // The client sends concurrent submits as one request, and the checker expects a request's jobs in one log entry.
-    private const int LargeJobsPerEntry = 3;
-
     // Submits the jobs, and cancels them with one request.
     private async Task CancelLargeJobsAsync()
     {
@@ -27,11 +24,8 @@ internal sealed partial class ClientActor
             Queue = LargeJobsQueue,
             Payload = new byte[Engine.Limits.MaxPayloadBytes],
         };
-        foreach (var group in ids.Where(id => !_world.Jobs.IsAcknowledged(id)).Chunk(LargeJobsPerEntry))
-        {
-            await Task.WhenAll(group.Select(id => RetryAsync(() => SubmitAsync(job with { Id = id }))));
-        }
-
+        await Task.WhenAll(ids.Where(id => !_world.Jobs.IsAcknowledged(id))
+            .Select(id => RetryAsync(() => SubmitAsync(job with { Id = id }))));
         await RetryAsync(async () =>
         {
             var calls = Array.ConvertAll(ids, _ => Ask());

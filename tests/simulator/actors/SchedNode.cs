@@ -162,7 +162,9 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         var isNew = index > _host.AppliedIndex;
         _store.Cost.Reset();
         _host.Apply(index, term, entry, context);
-        _store.Cost.Check(index, _host.Read(static engine => engine.FeatureLevel));
+        var (level, updates) =
+            _host.Read(static engine => (engine.FeatureLevel, engine.Waits.CountMostQueuedUpdates()));
+        _store.Cost.Check(index, level, updates);
         _store.EndEntry();
         if (isNew)
         {

@@ -3,13 +3,16 @@ using Sched.Tests.Checker.Rules;
 
 namespace Sched.Tests.Simulator.Checks;
 
-/// <summary>Measures what one log entry reads from the store, and checks it against the engine's bounds.</summary>
+/// <summary>Checks what one log entry reads, and the work that it leaves queued, against the engine's bounds.</summary>
 internal sealed class EntryCost
 {
     private const string Property = "entry-cost";
 
     // The largest job that the simulator submits, with its type.
     private const int MaxJobBytes = Limits.MaxPayloadBytes + 1_024;
+
+    // The pass in progress, a failure, the latest status, and the status with which the wait began.
+    private const int MaxQueuedUpdates = 4;
 
     private long _jobBytes;
     private long _lastReadBytes;
@@ -29,8 +32,9 @@ internal sealed class EntryCost
         _largestReadBytes = Math.Max(_largestReadBytes, _lastReadBytes);
     }
 
-    public void Check(long index, int featureLevel)
+    public void Check(long index, int featureLevel, int updates)
     {
+        Rule.Hold(Property, updates <= MaxQueuedUpdates, $"Entry {index} leaves {updates} updates of one wait.");
         Rule.Hold(
             Property, _largestReadBytes <= RecordPrefetcher.RecordsPerChunk * MaxJobBytes,
             $"Entry {index} has read {_largestReadBytes} bytes at once.");
