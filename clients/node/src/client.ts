@@ -141,7 +141,7 @@ export class Sched {
 
   /**
    * Adds middleware that can change or reject each submitted job. Middleware runs in the order in which it was added.
-   * It is not called for follow-ups and schedule runs, which the cluster submits.
+   * It is not called for children, follow-ups and schedule runs.
    *
    * @example
    * sched.onSubmit((job) => ({ ...job, key: job.key ?? currentTenant() }));

@@ -88,4 +88,6 @@ export const RETRYABLE_BY_REASON: ReadonlyMap<string, boolean> = new Map([
   ["UNKNOWN_FIELD", false],
   ["FEATURE_NOT_ENABLED", false],
   ["DEPENDENCY_CYCLE", false],
+  ["CHILDREN_CHANGED", false],
+  ["FAMILY_TOO_LARGE", false],
 ]);

@@ -3,6 +3,9 @@ import { JobHandle } from "./handle.js";
 import type { JobRequest, SubmitMiddleware } from "./middleware.js";
 import {
   buildSpec,
+  type ChildOptions,
+  childOptions,
+  type Exact,
   FollowUp,
   type FollowUpOptions,
   followUpOptions,
@@ -18,10 +21,7 @@ import type { Submitter } from "./submitter.js";
 import type { Transport } from "./transport.js";
 import { type TriggerOptions, trigger } from "./trigger.js";
 import { invalid, nonEmptyText } from "./validation.js";
-import type { WireJobSpec, WireScheduleSpec } from "./wire.js";
-
-// The compiler does not reject unknown properties in a function's return value by itself.
-type Exact<Options> = Options & Record<Exclude<keyof Options, keyof SubmitOptions>, never>;
+import type { WireChildSpec, WireJobSpec, WireScheduleSpec } from "./wire.js";
 
 type SharedOptions = Omit<FollowUpOptions, "unique"> & Pick<SubmitOptions, "after">;
 
@@ -32,6 +32,13 @@ export interface DefinitionServices {
   submitMiddleware: readonly SubmitMiddleware[];
   declareSchedule(schedule: WireScheduleSpec): void;
 }
+
+/** Describes the children of one call. It is not a method, because only a job's context uses it. */
+export let childSpecs: <Payload>(
+  definition: JobDefinition<Payload, unknown>,
+  payloads: Iterable<Payload>,
+  options?: ChildOptions | ((payload: Payload, index: number) => ChildOptions),
+) => WireChildSpec[];
 
 /**
  * A job type with its options. The payload is JSON of up to 64 KiB. Invalid options and payloads throw `TypeError`,
@@ -44,8 +51,25 @@ export class JobDefinition<Payload, Result> {
   readonly #defaults: WireJobSpec;
   readonly #services: DefinitionServices;
 
+  static {
+    childSpecs = (definition, payloads, options = {}) => {
+      if (!(definition instanceof JobDefinition)) invalid("The children's type", "a job definition", definition);
+      if (typeof options !== "function" && "unique" in childOptions(options, "options")) {
+        throw new TypeError("Children cannot share a unique key. Pass a function: (payload) => ({ unique: ... }).");
+      }
+
+      // A single payload would otherwise become an empty group, or one child per character.
+      if (typeof payloads !== "object" || !(Symbol.iterator in payloads)) invalid("The payloads", "a list", payloads);
+      return Array.from(payloads, (payload, index) => {
+        const own = typeof options === "function" ? options(payload, index) : options;
+        const spec = buildSpec(definition.#defaults, childOptions(own, "options"), payload);
+        return { ...spec, queue: own.queue ?? definition.#options.queue };
+      });
+    };
+  }
+
   constructor(services: DefinitionServices, type: string, options: JobOptions) {
-    // The queue is always explicit, because a follow-up would otherwise inherit the queue of its parent.
+    // The queue is always explicit, because a follow-up would otherwise inherit the queue of its predecessor.
     this.#defaults = { type: nonEmptyText(type, "The job type"), queue: "default", ...jobOptions(options, "options") };
     this.#options = { ...options };
     this.#services = services;
@@ -69,15 +93,11 @@ export class JobDefinition<Payload, Result> {
    */
   async submitMany<Options extends SubmitOptions>(
     payloads: Iterable<Payload>,
-    options: SharedOptions | ((payload: Payload, index: number) => Exact<Options>) = {},
+    options: SharedOptions | ((payload: Payload, index: number) => Exact<Options, SubmitOptions>) = {},
   ): Promise<JobHandle<Result>[]> {
     const shared = typeof options === "function" ? {} : submitOptions(options, "options");
     if ("id" in shared || "unique" in shared) {
       throw new TypeError("Jobs cannot share an id or a unique key. Pass a function: (payload) => ({ id: ... }).");
-    }
-
-    if ("child" in shared) {
-      throw new TypeError("Children cannot share a name. Pass a function: (payload) => ({ child: ... }).");
     }
 
     const specs = Array.from(payloads, (payload, index) =>

@@ -2,6 +2,7 @@ import { inspect, types } from "node:util";
 import { RETRYABLE_BY_REASON } from "./contract.js";
 import type { JobHandle, JobState } from "./handle.js";
 import { type Duration, duration, fields, flag, milliseconds, type Optional, type Schema, text } from "./validation.js";
+import type { ChildOutcome } from "./waits.js";
 import type { WireError } from "./wire.js";
 
 export const INVALID_ARGUMENT = 3;
@@ -57,6 +58,30 @@ export class JobFailedError extends Error {
     readonly error: string | undefined,
   ) {
     super(`Job '${id}' is ${state}${error ? `: ${error}` : "."}`);
+  }
+}
+
+/**
+ * All children of `JobContext.runChildren` have finished, but not all have succeeded. If this leaves the handler, also
+ * as the `cause` of another error, the job is dead without retries. Requeuing it then requeues the dead children.
+ */
+export class ChildFailed extends Error {
+  override readonly name = "ChildFailed";
+
+  constructor(
+    /** The group's name. */
+    readonly group: string,
+    /** The number of children in the group. */
+    readonly count: number,
+    /** The number of children that have not succeeded. */
+    readonly failedCount: number,
+    /** The first ten of those children. */
+    readonly failures: readonly ChildOutcome[],
+  ) {
+    const lines = failures.map(({ id, index, status, error = "" }) =>
+      `\nChild ${index} (job '${id}') is ${status}. ${error}`.trimEnd(),
+    );
+    super(`${failedCount} of the ${count} children in group '${group}' did not succeed.${lines.join("")}`);
   }
 }
 
@@ -165,6 +190,23 @@ export class LostSlotsError extends Error {
 
 export function hasReason(error: unknown, ...reasons: string[]): error is SchedError {
   return error instanceof SchedError && reasons.includes(error.reason);
+}
+
+/** Searches an error and its causes. Never throws. */
+export function findChildFailure(error: unknown): ChildFailed | undefined {
+  try {
+    // Iterating over a set also visits the items that are added meanwhile, and each only once.
+    const errors = new Set([error]);
+    for (const each of errors) {
+      if (each instanceof ChildFailed) return each;
+      if (each instanceof Error) errors.add(each.cause);
+      if (each instanceof AggregateError) for (const inner of each.errors) errors.add(inner);
+    }
+  } catch {
+    // A handler can throw anything, even an object whose properties throw.
+  }
+
+  return undefined;
 }
 
 export function messageOf(error: unknown): string {

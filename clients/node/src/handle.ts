@@ -6,7 +6,7 @@ import type { Transport } from "./transport.js";
 import { fields, flag, nonEmptyText } from "./validation.js";
 import { waitUntil, watchUntil } from "./waiting.js";
 import { type WaitTarget, waitTargetOf } from "./waits.js";
-import type { WireJob, WireSubmitted } from "./wire.js";
+import type { WireChildGroup, WireJob, WireSubmitted } from "./wire.js";
 
 /** `SCHEDULED`, `READY` and `LEASED` jobs are unfinished. The other states are final. */
 export type JobState = "SCHEDULED" | "READY" | "LEASED" | "SUCCEEDED" | "DEAD" | "CANCELLED" | "EXPIRED" | "UNKNOWN";
@@ -42,12 +42,42 @@ export interface JobInfo {
   savedState: unknown;
   /** The step that the handler named in its last save. */
   step: string | undefined;
-  /** What the job is waiting for: its parents, or the targets of its suspension. */
+  /** What the job is waiting for: its dependencies, or the targets of its wait. */
   waitsFor: WaitTarget[];
-  /** Whether the handler waits for `waitsFor`, at most until `dueAt`. */
+  /** Whether the handler waits: for `waitsFor`, at most until `dueAt`, or for its children or capacity. */
   suspended: boolean;
   /** The IDs of up to 100 jobs that wait for this job. */
   awaitedBy: string[];
+  /** For a child: its parent's ID, the name of its group, and its position in the group, from 0. */
+  childOf: { parent: string; group: string; index: number } | undefined;
+  /** The steps in the saved state, in the order in which they started. */
+  steps: StepInfo[];
+  /** The last 100 groups of children, oldest first, while the job can run again. */
+  children: ChildGroup[];
+  /** Whether the job has submitted children. */
+  hasChildren: boolean;
+}
+
+/** A step that has finished, saved a cursor or waited. After `VALUE_LOST`, the job must start over. */
+export interface StepInfo {
+  name: string;
+  state: "STARTED" | "WAITING" | "FINISHED" | "VALUE_LOST";
+}
+
+/** The children of one `runChildren` call. */
+export interface ChildGroup {
+  name: string;
+  count: number;
+  /** The children that exist, by state. */
+  counts: Partial<Record<JobState, number>>;
+  /** Whether no child is unfinished, and the outcomes are fixed. */
+  finished: boolean;
+  /** The first ten children that have finished without success, with the start of their errors. */
+  failures: { id: string; index: number; state: JobState; error: string | undefined }[];
+  /** Why the first waiting child is waiting. */
+  waitReason: string | undefined;
+  /** Whether the group has failed its parent, whose requeue then also requeues the dead children. */
+  uncaught: boolean;
 }
 
 export interface WaitOptions {
@@ -159,8 +189,26 @@ export class JobHandle<Result = unknown> {
       waitsFor: (job.waits_for ?? []).map(waitTargetOf),
       suspended: job.suspended ?? false,
       awaitedBy: job.awaited_by ?? [],
+      childOf: job.child_of && { index: 0, ...job.child_of },
+      steps: (job.steps ?? []).map(
+        ({ name = "", state = "" }) => ({ name, state: state.replace(/^STEP_/, "") }) as StepInfo,
+      ),
+      children: (job.children ?? []).map(childGroupOf),
+      hasChildren: job.has_children ?? false,
     };
   }
+}
+
+function childGroupOf(group: WireChildGroup): ChildGroup {
+  return {
+    name: group.name,
+    count: group.count ?? 0,
+    counts: Object.fromEntries((group.states ?? []).map(({ state, count = 0 }) => [state, Number(count)])),
+    finished: group.finished ?? false,
+    failures: (group.failures ?? []).map(({ id = "", index = 0, state, error }) => ({ id, index, state, error })),
+    waitReason: group.wait_reason,
+    uncaught: group.uncaught ?? false,
+  };
 }
 
 function jobPath(id: string): string {

@@ -3,6 +3,7 @@ export type { CalendarInfo, CalendarOptions, CalendarResult, Calendars, Weekday 
 export { Sched, type SchedOptions } from "./client.js";
 export type { JobDefinition } from "./definition.js";
 export {
+  ChildFailed,
   Fail,
   JobAbortedError,
   JobFailedError,
@@ -16,7 +17,7 @@ export {
   SubmitManyError,
   Suspended,
 } from "./errors.js";
-export type { JobHandle, JobInfo, JobState, WaitOptions } from "./handle.js";
+export type { ChildGroup, JobHandle, JobInfo, JobState, StepInfo, WaitOptions } from "./handle.js";
 export type { Serialized } from "./json.js";
 export type { KeyLimits, KeySettings, Keys, PauseOptions } from "./keys.js";
 export type { Logger } from "./logger.js";
@@ -24,6 +25,8 @@ export type { JobRequest, RunMiddleware, SubmitMiddleware } from "./middleware.j
 export type {
   After,
   BatchOptions,
+  ChildOptions,
+  ChildrenOptions,
   DueOptions,
   FollowUp,
   FollowUpOptions,
@@ -38,8 +41,7 @@ export type { QueueOptions, RateLimit } from "./queue-options.js";
 export type { ScheduleOptions } from "./schedule-options.js";
 export type { TriggerOptions } from "./trigger.js";
 export type { Duration, Time } from "./validation.js";
-export type { AwaitedTarget, TargetStatus, WaitOutcome, WaitTarget, WaitTargets } from "./waits.js";
-export type { Handler, JobContext, SaveOptions, SuspendOptions } from "./worker/context.js";
+export type { AwaitedTarget, ChildOutcome, TargetStatus, WaitOutcome, WaitTarget, WaitTargets } from "./waits.js";
+export type { Handler, JobContext, WaitForOptions } from "./worker/context.js";
 export type { WorkerOptions } from "./worker/settings.js";
-export type { JobStep, StepContext } from "./worker/steps.js";
 export type { Worker } from "./worker/worker.js";

@@ -6,6 +6,9 @@ import type { WireLease, WireResult, WireSavedState } from "./wire.js";
 const JSON_TYPE = "application/json";
 const NOT_STORED = "The handler's result could not be stored:";
 
+// A string, or a character that gives JSON its structure.
+const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{},:]/g;
+
 /** The type of a value after a round trip through JSON. For example, a `Date` becomes a string. */
 export type Serialized<T> = T extends { toJSON(): infer Json }
   ? Json
@@ -63,8 +66,15 @@ export function decodeResult(job: WireResult): unknown {
   return parseOr(result, bytes ?? result);
 }
 
-export function encodeState(state: unknown): string | undefined {
-  return JSON.stringify(state, rejectChangedPayload);
+export function encodeCursor(cursor: unknown): string | undefined {
+  return JSON.stringify(cursor, rejectChangedPayload);
+}
+
+/** Unlike a cursor, a step's value may have a valid `Date`, because its type is `Serialized`. */
+export function encodeStepValue(stepValue: unknown): string | undefined {
+  return JSON.stringify(stepValue, function (this: Record<string, unknown>, key, value: unknown) {
+    return types.isDate(this[key]) && value !== null ? value : rejectChangedPayload.call(this, key, value);
+  });
 }
 
 /** Saved state that is not JSON, as from a shell worker, is text or bytes. */
@@ -80,6 +90,29 @@ export function parseOr(json: string, fallback: unknown): unknown {
   } catch {
     return fallback;
   }
+}
+
+/** Returns the unchanged text of each item of a valid JSON array, or of each name and value of an object. */
+export function splitJson(json: string): string[] {
+  const parts: string[] = [];
+  let [depth, start] = [0, 0];
+  for (const { 0: token, index } of json.matchAll(JSON_TOKEN)) {
+    if ("[{".includes(token) && ++depth === 1) start = index + 1;
+    if (",:]}".includes(token) && depth === 1) {
+      parts.push(json.slice(start, index).trim());
+      start = index + 1;
+    }
+
+    if ("]}".includes(token)) depth--;
+  }
+
+  return parts.filter(Boolean);
+}
+
+/** Returns the unchanged text of a value in a valid JSON object that has it. */
+export function jsonMember(json: string, name: string): string {
+  const parts = splitJson(json);
+  return parts[parts.findIndex((part, index) => index % 2 === 0 && JSON.parse(part) === name) + 1] as string;
 }
 
 function isJson(contentType: string): boolean {

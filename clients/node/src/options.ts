@@ -3,7 +3,6 @@ import {
   type Converter,
   type Duration,
   duration,
-  fields,
   integer,
   invalid,
   list,
@@ -18,7 +17,6 @@ import {
 } from "./validation.js";
 import { WAIT_TARGETS, type WaitTargets } from "./waits.js";
 import type { WireJobSpec } from "./wire.js";
-import { type JobContext, LEASES } from "./worker/context.js";
 
 /** How often and when a failed job is retried. Set either `delays`, or `backoff` and `backoffMax`. */
 export type RetryPolicy = Optional<{
@@ -44,15 +42,15 @@ export interface UniqueKey {
   onConflict?: "REJECT" | "RETURN_EXISTING" | "REPLACE" | "LATEST" | undefined;
 }
 
-/** A job's parents. They must exist, or come earlier in the same `submitMany` call. */
+/** A job's dependencies. They must exist, or come earlier in the same `submitMany` call. */
 export type After = WaitTargets & {
-  /** If a parent fails, the job waits for its requeue, is cancelled, or runs anyway. Default: `WAIT`. */
+  /** If a dependency fails, the job waits for its requeue, is cancelled, or runs anyway. Default: `WAIT`. */
   onFailure?: "WAIT" | "CANCEL" | "RUN" | undefined;
 };
 
 /** The options of a job definition. They apply to all its jobs, unless a call overrides them. */
 export type JobOptions = Optional<{
-  /** Default: `default`. */
+  /** Default: `default`, or for a child the queue of its parent. */
   queue: string;
   /** The fairness key, such as a tenant, up to 128 characters. Default: none. */
   key: string;
@@ -94,11 +92,18 @@ export type SetOptions = JobOptions &
     batch: string | { readonly name: string };
     /** The jobs and batches that must finish first. */
     after: NonNullable<WaitTargets["jobs"]> | After;
-    /** Makes the job a child of a running job. A repeated name returns the first job. Excludes `id` and `batch`. */
-    child: { of: JobContext; name: string };
   }>;
 
 export type SubmitOptions = SetOptions & FollowUpOptions;
+
+export type ChildOptions = Omit<SubmitOptions, "id" | "batch">;
+
+/** Rejects unknown properties in a function's return value, which the compiler does not do by itself. */
+export type Exact<Options, Known> = Options & Record<Exclude<keyof Options, keyof Known>, never>;
+
+/** The options of all children, or a function that returns those of one child. */
+export type ChildrenOptions<Payload, Options = ChildOptions> =
+  Omit<ChildOptions, "unique"> | ((payload: Payload, index: number) => Exact<Options, ChildOptions>);
 
 export type BatchOptions = Optional<{
   /** A job to submit when all jobs of the batch have succeeded. */
@@ -127,15 +132,8 @@ const uniqueKey = message({ key: nonEmptyText, scope: text, onConflict: text } s
 const unique: Converter = (value, path) => uniqueKey(typeof value === "string" ? { key: value } : value, path);
 const batch: Converter = (value, path) => nonEmptyText((value as { name?: unknown } | null)?.name ?? value, path);
 
-const parents = message({ ...WAIT_TARGETS, onFailure: text } satisfies Schema<After>);
-const after: Converter = (value, path) => parents(Array.isArray(value) ? { jobs: value } : value, path);
-
-const childFields = fields({ of: (value) => LEASES.get(value as JobContext), name: text });
-const child: Converter = (value, path) => {
-  const { of: lease, name } = childFields(value, path);
-  if (!lease) invalid(`${path}.of`, "the job that a handler received", (value as { of?: unknown }).of);
-  return { id: nonEmptyText(name, `${path}.name`), parent_lease: lease };
-};
+const dependencies = message({ ...WAIT_TARGETS, onFailure: text } satisfies Schema<After>);
+const after: Converter = (value, path) => dependencies(Array.isArray(value) ? { jobs: value } : value, path);
 
 const JOB: Schema<JobOptions> = {
   queue: nonEmptyText,
@@ -159,11 +157,12 @@ const JOB: Schema<JobOptions> = {
   runbook: text,
 };
 const DUE: Schema<DueOptions> = { delay: duration, due: time };
-const SET: Schema<SetOptions> = { ...JOB, ...DUE, id: nonEmptyText, batch, after, child };
+const SET: Schema<SetOptions> = { ...JOB, ...DUE, id: nonEmptyText, batch, after };
 
 export const jobOptions = message(JOB);
 export const dueOptions = message(DUE);
 export const followUpOptions = message({ ...JOB, ...DUE, unique } satisfies Schema<FollowUpOptions>);
+export const childOptions = message({ ...JOB, ...DUE, after, unique } satisfies Schema<ChildOptions>);
 export const setOptions = message(SET);
 export const submitOptions = message({ ...SET, unique } satisfies Schema<SubmitOptions>);
 export const batchOptions = message({ onSuccess: followUp, onFinish: followUp } satisfies Schema<BatchOptions>);
@@ -174,11 +173,6 @@ export function buildSpec(defaults: WireJobSpec, overrides: Record<string, unkno
   for (const name of ["headers", "labels", "retry"]) {
     const [base, own] = [defaults[name], overrides[name]] as (object | undefined)[];
     if (base && own) spec[name] = { ...base, ...(name === "retry" && replacedDelays(own)), ...own };
-  }
-
-  if (overrides.child) {
-    if (overrides.id) throw new TypeError("options.child and options.id are mutually exclusive. Remove the id.");
-    Object.assign(spec, overrides.child, { child: undefined });
   }
 
   return Object.assign(spec, encodePayload(payload, spec.content_type));

@@ -32,7 +32,7 @@ interface Submission {
    * The `submitMany` call of the job: for each job that was not created, the error that its dependents get, and the
    * error that has stopped the call.
    */
-  call?: { parentErrors: Map<string, unknown>; failure?: unknown };
+  call?: { dependencyErrors: Map<string, unknown>; failure?: unknown };
   deadline: Deadline;
   failures: number;
   /** The cluster's transient rejection of the job, while the job waits for its retry. */
@@ -68,7 +68,7 @@ export class Submitter {
     const queue: Submission[] = [];
 
     // A job does not time out while it waits for its request.
-    const shared = { deadline: Deadline.forRetries(Infinity), call: { parentErrors: new Map<string, unknown>() } };
+    const shared = { deadline: Deadline.forRetries(Infinity), call: { dependencyErrors: new Map<string, unknown>() } };
     const responses = specs.map((spec) => this.#enqueue(spec, queue, shared));
     void this.#sendInOrder(queue);
     return responses;
@@ -207,13 +207,12 @@ function fail(submission: Submission, error: unknown): void {
   reject(error);
 }
 
-// In a request without this job, the cluster would let an older job with the same ID take its place as a parent.
+// In a request without this job, the cluster would let an older job with the same ID take its place as a dependency.
 function failDependents({ spec, call }: Submission, error?: unknown): void {
-  // The `id` of a child is only its name.
-  if (!call || spec.parent_lease !== undefined) return;
+  if (!call) return;
   const id = spec.batch ? `${spec.batch}/${spec.id}` : `${spec.id}`;
   const message = `Cannot wait for job '${id}', because it was rejected earlier in this call. Fix that job first.`;
-  call.parentErrors.set(
+  call.dependencyErrors.set(
     id,
     error ?? new SchedError({ code: NOT_FOUND, message, reason: "JOB_NOT_FOUND", metadata: { id } }),
   );
@@ -224,12 +223,12 @@ function canResubmit(error: unknown): boolean {
   return error.transient || (RESUBMITTABLE.includes(error.code) && error.reason !== "MESSAGE_TOO_LARGE");
 }
 
-// Fails a job that has no time left for its retry, whose call has stopped, or whose parent has failed.
+// Fails a job that has no time left for its retry, whose call has stopped, or whose dependency has failed.
 function maySend(submission: Submission): boolean {
   const { spec, call, rejection, deadline } = submission;
-  const parentError = spec.after?.jobs?.map((parent) => call?.parentErrors.get(parent)).find(Boolean);
+  const dependencyError = spec.after?.jobs?.map((id) => call?.dependencyErrors.get(id)).find(Boolean);
   const isStopped = !deadline.allowsRetry || call?.failure;
-  const error = parentError ?? (isStopped ? (rejection ?? call?.failure) : undefined);
+  const error = dependencyError ?? (isStopped ? (rejection ?? call?.failure) : undefined);
   if (error) fail(submission, error);
   return !submission.isSettled;
 }

@@ -26,6 +26,7 @@ const DECLARE_ORDERING = "/v1/queues:declare-ordering";
 const ORDERING_MS = 10_000;
 
 const UNKNOWN = 2;
+const RESOURCE_EXHAUSTED = 8;
 
 // As in gRPC, these statuses mean UNAVAILABLE if they come from a proxy.
 const UNAVAILABLE_STATUSES = [429, 502, 503, 504];
@@ -50,6 +51,8 @@ export interface RequestOptions {
   waitMs?: number;
   /** Repeats the request after a lost response even if its route is not idempotent. */
   alwaysRetry?: boolean;
+  /** Decodes the body of a successful response. It returns undefined for text that is not JSON. */
+  parse?: (json: string) => unknown;
   signal?: AbortSignal | undefined;
 }
 
@@ -88,7 +91,7 @@ export class Transport {
 
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<T> {
     const { deadline = Deadline.after(this.timeoutMs), waitMs = 0, signal } = options;
-    if (this.orderings.size > 0 && method !== "GET" && !/^\/v1\/(queues|leases|sessions)/.test(path)) {
+    if (this.orderings.size > 0 && method !== "GET" && mayCreateQueues(path)) {
       await this.#declareOrderings({ deadline, signal });
     }
 
@@ -103,7 +106,7 @@ export class Transport {
       try {
         const request = { method, headers, timeout: RESPONSE_MS + waitMs, signal };
         const response = await this.#send(endpoint, path, request, body, deadline);
-        return (await read(endpoint, response)) as T;
+        return (await read(endpoint, response, options.parse)) as T;
       } catch (cause) {
         const error = this.#transientError(endpoint, cause, signal);
         if (!deadline.allowsRetry || (!idempotent && mayHaveApplied(error))) throw error;
@@ -207,10 +210,15 @@ export async function backOff(failures: number, signal?: AbortSignal, deadline?:
   await sleep(Math.min(delayMs, remainingMs), undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
 
-async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unknown> {
-  const status = response.statusCode ?? 0;
-  const json = parseOr(await text(response), undefined) as Partial<WireError> | undefined;
+async function read(endpoint: Endpoint, response: IncomingMessage, parse?: RequestOptions["parse"]): Promise<unknown> {
+  const [status, body] = [response.statusCode ?? 0, await text(response)];
+  const json = (status === 200 && parse ? parse(body) : parseOr(body, undefined)) as Partial<WireError> | undefined;
   if (status === 200 && json) return json;
+  if (status === 413 && !json?.reason) {
+    const message = `The request is too large for ${endpoint.url} (HTTP 413). Raise the proxy's size limit.`;
+    throw new SchedError({ code: RESOURCE_EXHAUSTED, reason: "MESSAGE_TOO_LARGE", message });
+  }
+
   const isUnavailable = !json?.reason && UNAVAILABLE_STATUSES.includes(status);
   if (typeof json?.code === "number" && json.message) {
     throw new SchedError({ ...(json as WireError), code: isUnavailable ? UNAVAILABLE : json.code });
@@ -235,6 +243,10 @@ async function* parseEvents(response: IncomingMessage): AsyncGenerator<{ event: 
       if (data) yield { event: values("event:")[0] ?? "message", data };
     }
   }
+}
+
+function mayCreateQueues(path: string): boolean {
+  return path.endsWith("/children") || !/^\/v1\/(queues|leases|sessions)/.test(path);
 }
 
 function isIdempotent(method: string, path: string): boolean {

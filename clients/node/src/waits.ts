@@ -1,4 +1,4 @@
-// The jobs and batches that a job waits for: its parents, or the targets of a suspension.
+// The jobs and batches that a job waits for: its dependencies, its children, or the targets of a wait.
 import type { JobDefinition } from "./definition.js";
 import { decodeResult } from "./json.js";
 import { type Converter, list, nonEmptyText, type Optional, type Schema } from "./validation.js";
@@ -35,12 +35,30 @@ export interface AwaitedTarget extends WaitTarget {
   result<Result = unknown>(definition?: JobDefinition<never, Result>): Result;
 }
 
-/** How a suspension ended. */
+/** How a wait ended. */
 export interface WaitOutcome {
   /** The jobs and then the batches, in their order. */
   targets: AwaitedTarget[];
   /** Whether some targets are still `PENDING`. */
   timedOut: boolean;
+}
+
+/** How a child finished. */
+export interface ChildOutcome<Result = unknown> {
+  id: string;
+  /** The child's position in its group, from 0. */
+  index: number;
+  /** Never `PENDING`. `FAILED` means that the child is `DEAD` or `UNKNOWN`. */
+  status: TargetStatus;
+  succeeded: boolean;
+  /** The start of the last error of a child that has not succeeded. */
+  error: string | undefined;
+  /**
+   * Returns the child's result. A result that exceeded 4 KiB or was not JSON fails the parent permanently.
+   *
+   * @throws {ChildFailed} The child has not succeeded.
+   */
+  result(): Result;
 }
 
 const jobId: Converter<string> = (value, path) => nonEmptyText((value as { id?: unknown } | null)?.id ?? value, path);

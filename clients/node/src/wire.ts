@@ -20,10 +20,14 @@ export interface WireJobSpec {
   key?: string;
   unique?: { key: string };
   after?: { jobs?: string[] };
-  parent_lease?: string;
+  payload?: string;
+  payload_base64?: string;
   headers?: Record<string, string>;
   [field: string]: unknown;
 }
+
+/** A child without a queue inherits its parent's. */
+export type WireChildSpec = Pick<WireJobSpec, "type" | "payload" | "payload_base64"> & { queue: string | undefined };
 
 export interface WireSubmitted {
   id: string;
@@ -55,9 +59,31 @@ export interface WireTarget extends Omit<WireResult, "id"> {
 }
 
 export interface WireAwaited {
-  parents?: WireTarget[];
+  dependencies?: WireTarget[];
   targets?: WireTarget[];
   timed_out?: boolean;
+}
+
+export interface WireGroupIdentity {
+  name: string;
+  count: number;
+  hash_base64: string;
+}
+
+export interface WireChildrenResponse {
+  state?: "CHILDREN_NEW" | "CHILDREN_INCOMPLETE" | "CHILDREN_SUSPENDED" | "CHILDREN_FINISHED";
+  next_index?: number;
+  quota_bytes?: string;
+}
+
+export interface WireChildGroup {
+  name: string;
+  count?: number;
+  states?: { state: JobState; count?: string }[];
+  finished?: boolean;
+  failures?: { id?: string; index?: number; state: JobState; error?: string }[];
+  wait_reason?: string;
+  uncaught?: boolean;
 }
 
 export interface WireJob extends WireResult, WireSavedState {
@@ -79,6 +105,10 @@ export interface WireJob extends WireResult, WireSavedState {
   waits_for?: WireTarget[];
   suspended?: boolean;
   awaited_by?: string[];
+  child_of?: { parent: string; group: string; index?: number };
+  steps?: { name?: string; state?: string }[];
+  children?: WireChildGroup[];
+  has_children?: boolean;
 }
 
 export interface WireBatch {

@@ -51,7 +51,7 @@ const STORED = {
   runbook: "wiki/job",
 };
 
-// These values exclude others in OPTIONS. The default queue must not be replaced by a parent's queue.
+// These values exclude others in OPTIONS. The default queue must not be replaced by a predecessor's queue.
 const CASES: [JobOptions, Json][] = [
   [OPTIONS, STORED],
   [{ retry: { delays: ["2h", 3_600_000] } }, { queue: "default", retry: { max_attempts: 12, delays: ["2h", "1h"] } }],
@@ -66,8 +66,8 @@ async function readOnlyJob({ read, list }: Context): Promise<Json> {
 function afterJob(option: "onSuccess" | "onDead"): Path {
   return async (context, job, options) => {
     const handler = () => assert.equal(option, "onSuccess");
-    const parent = context.sched.job("parent", { queue: "parents", retry: { maxAttempts: 1 } }, handler);
-    await parent.submit(undefined, { [option]: job.followUp(PAYLOAD, options) });
+    const first = context.sched.job("first", { queue: "firsts", retry: { maxAttempts: 1 } }, handler);
+    await first.submit(undefined, { [option]: job.followUp(PAYLOAD, options) });
     work(context.t, context.sched);
     return readOnlyJob(context);
   };
@@ -188,9 +188,9 @@ describe("job options", { concurrency: 4 }, () => {
     const wrong: Json[] = [5000, new Date(), { type: "other" }, { payload: 1 }, { priority: Number.NaN }];
     wrong.push({ headers: new Map([["a", "b"]]) }, { headers: { h: ["a", "b"] } }, { id: () => "1" }, { id: "" });
     wrong.push({ due: new Date("soon") }, { delay: -1 }, { onDead: { type: "t" } }, { batch: "without-id" });
-    wrong.push({ after: "parent" }, { after: [5] }, { after: { job: "a" } }, { child: { of: {}, name: "c" } });
+    wrong.push({ after: "first" }, { after: [5] }, { after: { job: "a" } });
     for (const options of wrong) await assert.rejects(job.submit(undefined, options), TypeError);
-    for (const name of ["id", "delay", "due", "unique", "batch", "payload", "after", "child"]) {
+    for (const name of ["id", "delay", "due", "unique", "batch", "payload", "after"]) {
       assert.throws(() => sched.job("u", { [name]: "1s" }), TypeError);
     }
 
@@ -298,7 +298,7 @@ it("every field of the protocol has an option", async () => {
     );
   const perJob = ["id", "type", "payload", "payload_base64", "due", "delay", "unique", "batch", "after"];
 
-  assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob, "parent_lease"), []);
+  assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob), []);
   assert.deepEqual(missing("Dependencies", {}, "jobs", "batches", "on_failure"), []);
   assert.deepEqual(missing("RetryPolicy", OPTIONS.retry, "delays"), []);
   const testedAlone = ["fixed_delay", "manual", "calendar", "non_business_day", "business_day"];

@@ -118,23 +118,23 @@ describe("results", { concurrency: 4 }, () => {
     assert.equal(await (await client({ urls: [url], timeout: 0 }).handle(id)).result(), 7);
   });
 
-  it("a follow-up reads the result or the failure of its parent", async (t) => {
+  it("a follow-up reads the result or the failure of its predecessor", async (t) => {
     const { sched } = await connect();
     const [afterSuccess, afterFailure] = [deferred<string>(), deferred<unknown>()];
-    const parent = sched.job("parent", {}, (fails: boolean) => {
+    const first = sched.job("first", {}, (fails: boolean) => {
       if (fails) throw new Fail("no stock");
       return { long: "x".repeat(3_000) };
     });
     const next = sched.job("next", {}, (_, job) => {
       try {
-        afterSuccess.resolve(job.parentResult(parent).long);
+        afterSuccess.resolve(job.predecessorResult(first).long);
       } catch (error) {
         afterFailure.resolve(error);
       }
     });
     work(t, sched);
 
-    await parent.submitMany([false, true], { onSuccess: next.followUp(), onDead: next.followUp() });
+    await first.submitMany([false, true], { onSuccess: next.followUp(), onDead: next.followUp() });
 
     assert.equal(await afterSuccess.promise, "x".repeat(3_000));
     const failure = await afterFailure.promise;

@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { Sched, type SchedOptions, type Worker, type WorkerOptions } from "schedclient";
+import { type JobContext, Sched, type SchedOptions, type Worker, type WorkerOptions } from "schedclient";
 
 // biome-ignore lint/suspicious/noExplicitAny: Tests read raw API responses.
 export type Json = any;
@@ -16,6 +16,8 @@ export type Json = any;
 export const NODE_URL = process.env.SCHED_ENDPOINTS ?? "";
 export const PACKAGE = fileURLToPath(new URL("..", import.meta.url));
 export const SILENT = { info() {}, warn() {}, error() {} };
+export const FAST_RETRY = { retry: { maxAttempts: 2, delays: [1] } };
+export const ignore = () => {};
 
 /** Creates a namespace for one test, and returns a client of it. */
 export async function connect(options: SchedOptions = {}) {
@@ -40,6 +42,26 @@ export function work(t: TestContext, sched: Sched, options: WorkerOptions = {}):
   // The test need not wait for the last poll. The process does.
   t.after(() => void worker.stop().catch(() => {}));
   return worker;
+}
+
+/** Runs the job "j" until it has finished, and leaves its worker running. `state` is its initial saved state. */
+export async function runJob(
+  t: TestContext,
+  sched: Sched,
+  handler: (job: JobContext) => unknown,
+  { state = "", maxAttempts = 2 } = {},
+) {
+  const definition = sched.job("handler", FAST_RETRY, (_, job) => handler(job));
+  const handle = await definition.submit(undefined, { id: "j", retry: { maxAttempts } });
+  if (state) {
+    const poll = { session: randomUUID(), capabilities: ["saved_state"], wait: "30s" };
+    const [{ lease }] = (await sched.call<Json>("POST", "/v1/queues/default:poll", poll)).jobs;
+    await sched.call("POST", `/v1/leases/${lease}/state`, { number: 1, state });
+    await sched.call("POST", `/v1/leases/${lease}`, { release: true });
+  }
+
+  work(t, sched);
+  return handle.wait();
 }
 
 /** Polls until the condition returns a truthy value, and returns that value. */
@@ -107,6 +129,23 @@ export async function proxy(
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close().closeAllConnections());
   return `${tls ? "https" : "http"}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Like `connect`, but through a proxy that records the bodies of all requests, of saves, and of calls for children. */
+export async function observe(
+  t: TestContext,
+  handle: (exchange: Exchange) => unknown = ({ pass }) => pass(),
+  options: SchedOptions = {},
+): Promise<Awaited<ReturnType<typeof connect>> & Record<"requests" | "saves" | "calls", Json[]>> {
+  const [requests, saves, calls]: [Json[], Json[], Json[]] = [[], [], []];
+  const url = await proxy(t, (exchange) => {
+    const { path, body } = exchange;
+    requests.push(body);
+    if (path.endsWith("/state")) saves.push(body);
+    if (path.endsWith("/children") && body.name) calls.push(body);
+    return handle(exchange);
+  });
+  return { ...(await connect({ ...options, urls: [url] })), requests, saves, calls };
 }
 
 /** A child process that is killed when its test ends. */

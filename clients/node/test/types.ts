@@ -16,8 +16,19 @@ hasType<{ cents: number; at: string }>()(await handle.result());
 hasType<JobHandle<number[]>[]>()(await remote.submitMany(["a"], (id) => ({ id })));
 hasType<number[]>()(await (await remote.handle("id")).result());
 hasType<unknown>()(await (await sched.handle("id")).result());
-sched.job("next", {}, (_, job) => hasType<number[]>()(job.parentResult(remote)));
-sched.job("last", {}, async (_, job) => hasType<number[][]>()((await job.parents()).map((p) => p.result(remote))));
+sched.job("next", {}, (_, job) => hasType<number[]>()(job.predecessorResult(remote)));
+sched.job("last", {}, async (_, job) => hasType<number[][]>()((await job.dependencies()).map((p) => p.result(remote))));
+sched.job("parent", {}, async (_, job) => {
+  hasType<{ at: string }>()(await job.step("a", async () => ({ at: new Date() })));
+  hasType<number[][]>()(await job.runChildren("b", remote, ["a"], (key, index) => ({ key, priority: index })));
+  hasType<number[] | undefined>()((await job.runChildrenWithOutcomes("c", remote, new Set(["a"])))[0]?.result());
+  // @ts-expect-error The payloads have the wrong type.
+  await job.runChildren("d", remote, [1]);
+  // @ts-expect-error A child has no ID.
+  await job.runChildren("e", remote, ["a"], (id) => ({ key: id, id }));
+  // @ts-expect-error Children cannot share a unique key.
+  await job.runChildren("f", remote, ["a"], { unique: "key" });
+});
 await remote.submitMany(["a"], { after: [handle, "id"] });
 await report.submit();
 report.schedule("nightly", { cron: "@daily" });

@@ -249,23 +249,23 @@ describe("worker", { concurrency: 6 }, () => {
     const { sched } = await connect({ name: "app", logger });
     sched.queue("ordered", { ordering: "BLOCK" });
     const started = deferred();
-    const child = sched.job("child", {}, (_, { signal }) => once(signal, "abort"));
+    const target = sched.job("target", {}, (_, { signal }) => once(signal, "abort"));
     const result = async (_: unknown, { queue, key, signal }: JobContext) => {
-      await (await child.submit(undefined, { queue, key })).result({ signal });
+      await (await target.submit(undefined, { queue, key })).result({ signal });
     };
     const watch = async (_: unknown, { queue, signal }: JobContext) => {
-      for await (const _update of (await child.submit(undefined, { queue })).watch({ signal }));
+      for await (const _update of (await target.submit(undefined, { queue })).watch({ signal }));
     };
     const batch = async (_: unknown, { id, queue, signal }: JobContext) => {
       const batch = await sched.openBatch(id);
-      await child.submit(undefined, { queue, batch, id: "child" });
+      await target.submit(undefined, { queue, batch, id: "target" });
       await batch.wait({ signal });
     };
 
     // These waits begin first, so they have been examined when the other waits are reported.
     const harmless = sched.job("harmless", { queue: "harmless" }, async (_, { queue, signal }) => {
       const options = [{ queue }, { queue, delay: "1h" }, { queue: "unserved" }] as const;
-      const handles = await Promise.all(options.map((each) => child.submit(undefined, each)));
+      const handles = await Promise.all(options.map((each) => target.submit(undefined, each)));
       started.resolve();
       await Promise.all(handles.map((handle) => handle.wait({ signal })));
     });

@@ -1,6 +1,7 @@
 """Helpers for the tests."""
 
 import asyncio
+import inspect
 import json
 import os
 import socket
@@ -17,11 +18,13 @@ import aiohttp
 from aiohttp import web
 from yarl import URL
 
-from schedclient import AsyncSched, SchedError
+from schedclient import AsyncSched, JobContext, JobInfo, RetryPolicy, SchedError, current_job
 
 T = TypeVar("T")
 
 SOURCE = Path(__file__).parents[1] / "src"
+
+FAST_RETRY: RetryPolicy = {"max_attempts": 2, "delays": ["1ms"]}
 
 
 def free_port() -> int:
@@ -43,6 +46,34 @@ async def list_jobs(sched: AsyncSched, **query: str) -> list[dict[str, Any]]:
         jobs += page["jobs"]
         if not (token := page.get("next_page_token", "")):
             return jobs
+
+
+async def run_job(
+    sched: AsyncSched,
+    name: str,
+    handler: Callable[[JobContext], Any],
+    *,
+    retry: RetryPolicy = FAST_RETRY,
+    state: str | None = None,
+    slots: int = 4,
+) -> JobInfo:
+    """Runs a job until it has finished. ``name`` is its ID and its queue, and ``state`` its initial saved state."""
+
+    def blocking() -> None:
+        handler(current_job())
+
+    async def coroutine() -> None:
+        await handler(current_job())
+
+    function: Callable[[], Any] = coroutine if inspect.iscoroutinefunction(handler) else blocking
+    handle = await sched.job(name="handler", queue=name, retry=retry)(function).using(id=name).submit()
+    if state is not None:
+        poll = {"session": name, "capabilities": ["saved_state"], "wait": "30s"}
+        [leased] = (await sched.call("POST", f"/v1/queues/{name}:poll", poll))["jobs"]
+        await sched.call("POST", f"/v1/leases/{leased['lease']}/state", {"number": 1, "state": state})
+        await sched.call("POST", f"/v1/leases/{leased['lease']}", {"release": True})
+    async with sched.worker(queues=[name], slots=slots):
+        return await handle.wait()
 
 
 @asynccontextmanager
@@ -78,7 +109,8 @@ class Request:
     authorization: str
 
 
-Fault = Literal["lose request", "lose response", "cut stream"] | SchedError
+Fault = Literal["lose request", "lose response", "cut stream", "too large"] | SchedError | dict[str, Any]
+"""A dictionary is the response, in place of the node's."""
 
 
 class Proxy:
@@ -115,6 +147,10 @@ class Proxy:
         self.requests.append(request)
         if (fault := self.fault(request)) == "lose request":
             return web.Response(status=503)
+        if fault == "too large":
+            return web.Response(status=413, text="<html>")
+        if isinstance(fault, dict):
+            return web.json_response(fault)
         if isinstance(fault, SchedError):
             return web.json_response({"code": fault.code, "reason": fault.reason, "message": str(fault)}, status=400)
         target = URL(self._target + incoming.raw_path, encoded=True)
@@ -131,3 +167,7 @@ class Proxy:
                     await stream.write(b'\ndata: {"id":')
                     break
             return stream
+
+
+def saves(proxy: Proxy) -> list[dict[str, Any]]:
+    return [each.body for each in proxy.requests if each.path.endswith("/state")]

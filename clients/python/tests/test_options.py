@@ -80,7 +80,7 @@ async def in_batch(client: Any, job: Any, many: bool) -> Json:
 
 
 async def as_continuation(client: Any, job: Any, option: str) -> Json:
-    return dict((await stored(client.submit("parent", **{option: job})))[option])
+    return dict((await stored(client.submit("first", **{option: job})))[option])
 
 
 async def as_batch_follow_up(client: Any, job: Any, option: str) -> Json:
@@ -131,13 +131,11 @@ async def test_the_cases_cover_every_option_and_the_options_cover_the_api(sched:
     assert defined == set(DefinitionOptions.__annotations__)
     single = {option for options, _ in single_job_cases("n") for option in options}
 
-    # A child needs a running parent, so test_resume.py covers it.
-    assert defined | single | {"child"} == set(JobOptions.__annotations__)
+    assert defined | single == set(JobOptions.__annotations__)
     assert set(schemas["JobSpec"]["properties"]) - set(JobOptions.__annotations__) <= {
         "type",
         "payload",
         "payload_base64",
-        "parent_lease",
     }
     assert set(schemas["ScheduleSpec"]["properties"]) - set(ScheduleOptions.__annotations__) <= {
         "name",
@@ -213,9 +211,9 @@ async def test_using_merges_with_the_definition_and_leaves_it_unchanged(sched: A
 
 
 async def test_a_continuation_keeps_its_default_queue_instead_of_inheriting(sched: AsyncSched, name: str) -> None:
-    parent = await stored(sched.submit("parent", queue=name, on_success=define(sched, "t", {}).prepare()))
+    first = await stored(sched.submit("first", queue=name, on_success=define(sched, "t", {}).prepare()))
 
-    assert parent["on_success"]["queue"] == "default"
+    assert first["on_success"]["queue"] == "default"
 
 
 @pytest.mark.parametrize(
@@ -237,7 +235,7 @@ def test_a_malformed_option_is_rejected_without_a_request(options: Json, error: 
             use(**options)
 
 
-@pytest.mark.parametrize("option", ["id", "due", "batch", "after", "child"])
+@pytest.mark.parametrize("option", ["id", "due", "batch", "after"])
 def test_an_option_of_a_single_job_is_rejected_in_a_definition(option: str) -> None:
     with pytest.raises(TypeError, match=option):
         define(Sched(), "t", {option: "x"})
@@ -268,11 +266,8 @@ def test_input_that_would_be_changed_or_dropped_is_rejected() -> None:
         (ValueError, lambda: sched.submit("t", float("nan"))),
         (TypeError, lambda: cyclic.using(payload="x")),
         (ValueError, cyclic.submit),
-        (TypeError, lambda: sched.submit("t", after="parent")),
-        (TypeError, lambda: cyclic.using(after={"job": ["parent"]})),
-        (ValueError, lambda: sched.submit("t", child="c", id="1")),
-        (ValueError, lambda: sched.submit("t", on_success=sched.prepare("t", child="c"))),
-        (LookupError, lambda: sched.submit("t", child="c")),
+        (TypeError, lambda: sched.submit("t", after="first")),
+        (TypeError, lambda: cyclic.using(after={"job": ["first"]})),
         (ValueError, lambda: sched.batch("open").submit(sched.prepare("t", id="1", batch="other"))),
         (ValueError, lambda: sched.batch("open").submit(sched.prepare("t"))),
         (TypeError, lambda: sched.submit_many([{"type": "t"}])),  # type: ignore[arg-type]

@@ -113,27 +113,27 @@ async def test_a_wait_for_a_job_that_the_waiter_blocks_is_reported(
     sched: AsyncSched, name: str, kind: str, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(deadlocks, "CHECK_SECONDS", 0.1)
-    child = sched.job(name="child", queue=name, key="k")(lambda: None).using(id=f"{name}-child")
+    target = sched.job(name="target", queue=name, key="k")(lambda: None).using(id=f"{name}-target")
     if kind == "ordered":
         await sched.call("PUT", f"/v1/queues/{name}", {"ordering": "BLOCK"})
 
     @sched.job(queue=name, key="k")
-    async def parent() -> None:
+    async def waiter() -> None:
         if kind == "batch":
             batch = await sched.open_batch(name)
-            await batch.submit(child.prepare())
+            await batch.submit(target.prepare())
             await batch.wait()
         elif kind == "watch":
-            [_ async for _ in (await child.submit()).watch()]
+            [_ async for _ in (await target.submit()).watch()]
         elif kind == "blocking":
-            await asyncio.to_thread(lambda: child.sync.submit().result())
+            await asyncio.to_thread(lambda: target.sync.submit().result())
         else:
-            await (await child.submit()).result()
+            await (await target.submit()).result()
 
     async with sched.worker(slots=2 if kind == "ordered" else 1, shutdown_timeout=0, stop_grace=0.1):
-        handle = await parent.submit()
-        await eventually(handle.get, lambda _: f"{name}-child" in caplog.text)
-        await (sched.batch(name) if kind == "batch" else sched.handle(f"{name}-child")).cancel()
+        handle = await waiter.submit()
+        await eventually(handle.get, lambda _: f"{name}-target" in caplog.text)
+        await (sched.batch(name) if kind == "batch" else sched.handle(f"{name}-target")).cancel()
 
     [warning] = [record for record in caplog.records if record.module == "deadlocks"]
     assert handle.id in warning.getMessage()

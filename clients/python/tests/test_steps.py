@@ -1,113 +1,402 @@
-"""The rules of steps, in the synchronous and the asynchronous form, with a lease that needs no cluster."""
+"""The rules of steps. See docs/reference/state-machine.md#steps."""
 
 import asyncio
-import json
-from typing import Any, cast
+import functools
+import threading
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import date
+from typing import Any, assert_type
 
 import pytest
 
-from schedclient import AsyncStep, JobCancelledError, JobContext, Step, Suspended
+from schedclient import (
+    AsyncSched,
+    Fail,
+    JobCancelledError,
+    JobContext,
+    JobState,
+    SchedError,
+    StepInfo,
+    StopReason,
+    Suspended,
+    current_job,
+)
 
-WAITING = {"done": [], "step": "a", "waiting": True}
-
-
-class FakeLease:
-    """Records the saves. Its last suspension has waited for the jobs x and y."""
-
-    def __init__(self, state: object, status: str = "SUCCEEDED") -> None:
-        job = {"id": "j", "type": "t", "attempt": 1, "execution_id": "j", "fencing_token": 1}
-        self.job = JobContext(job, "q", cast(Any, self))
-        self.job.saved_state = state
-        self.states: list[Any] = []
-        self.waits: list[Any] = []
-        self._status = status
-
-    async def save(self, request: dict[str, Any]) -> None:
-        self.states.append(json.loads(request["state"]))
-
-    async def suspend(self, request: dict[str, Any]) -> None:
-        self.waits.append(request["wait"]["jobs"])
-
-    async def list_awaited(self) -> dict[str, Any]:
-        return {"targets": [{"job": job, "status": f"TARGET_{self._status}"} for job in "xy"]}
+from .support import FAST_RETRY, Fault, Proxy, Request, run_job, saves
 
 
-async def test_a_step_that_returns_after_a_stop_is_not_saved_as_finished() -> None:
-    lease = FakeLease(None)
-    lease.job._stopped.set()
-
-    with pytest.raises(JobCancelledError):
-        lease.job.run_steps({"a": lambda _: None})
-    with pytest.raises(JobCancelledError):
-        await lease.job.aio.run_steps({"a": lambda _: asyncio.sleep(0)})
-
-    assert lease.states == []
+@dataclass
+class Upload:
+    id: str
+    day: date
 
 
-async def test_a_concurrent_wait_is_rejected() -> None:
-    async def wait(step: AsyncStep) -> None:
-        results = await asyncio.gather(step.wait_for(["x", "y"]), step.wait_for(["z"]), return_exceptions=True)
-        assert [isinstance(each, RuntimeError) for each in results] == [False, True]
-
-    await FakeLease(WAITING).job.aio.run_steps({"a": wait})
+def upload(id: str = "u") -> Upload:
+    return Upload(id, date(2031, 7, 1))
 
 
-async def test_a_resumed_wait_for_other_targets_suspends_again() -> None:
-    lease = FakeLease(WAITING)
+async def test_a_finished_step_returns_its_typed_value_without_running(proxy: Proxy, name: str) -> None:
+    ran: list[str] = []
+    received: list[object] = []
 
-    with pytest.raises(Suspended):
-        lease.job.run_steps({"a": lambda step: step.wait_for(["x"])})
-    with pytest.raises(Suspended):
-        await lease.job.aio.run_steps({"a": lambda step: step.wait_for(["x", "z"])})
+    def handler(job: JobContext) -> None:
+        annotated = assert_type(job.step("annotated", upload), Upload)
+        partial = job.step("partial", functools.partial(upload, "p"))
+        explicit = job.step("explicit", lambda: [upload("e")], list[Upload])
+        plain = job.step("plain", lambda: ("é", 0))
+        received.append([annotated, partial, explicit, plain, job.step("none", lambda: ran.append("none"))])
+        if len(received) == 1:
+            raise RuntimeError
 
-    assert lease.waits == [["x"], ["x", "z"]]
+    job = await run_job(AsyncSched(proxy.url), name, handler)
 
-
-def test_a_save_keeps_the_wait_until_its_outcome_was_returned_in_the_requested_order() -> None:
-    lease = FakeLease(WAITING)
-
-    def wait(step: Step) -> None:
-        step.save(1)
-        assert [each.job for each in step.wait_for(["y", "x"]).targets] == ["y", "x"]
-        step.save(2)
-
-    lease.job.run_steps({"a": wait})
-
-    assert [state.get("waiting") for state in lease.states] == [True, False, None]
+    assert (job.state, ran) == (JobState.SUCCEEDED, ["none"])
+    assert received == 2 * [[upload(), upload("p"), [upload("e")], ["é", 0], None]]
+    assert saves(proxy)[-1]["state"].endswith('["plain","done",["é",0]],["none","done"]]}')
 
 
-@pytest.mark.parametrize(("cursor", "expected"), [(None, [("a", None), ("b", None)]), (0, [("b", 0), ("a", None)])])
-def test_a_step_with_a_cursor_continues_before_an_inserted_step(cursor: object, expected: object) -> None:
-    ran: list[Step] = []
+async def test_a_coroutine_runs_steps_with_and_without_awaitables(sched: AsyncSched, name: str) -> None:
+    ran: list[str] = []
 
-    FakeLease({"done": [], "step": "b", "cursor": cursor}).job.run_steps({"a": ran.append, "b": ran.append})
+    async def fetch() -> Upload:
+        ran.append("fetch")
+        return upload()
 
-    assert [(step.name, step.cursor) for step in ran] == expected
+    async def handler(job: JobContext) -> None:
+        assert assert_type(await job.aio.step("fetch", fetch), Upload) == upload()
+        assert assert_type(await job.aio.step("lambda", lambda: asyncio.sleep(0, 7)), int) == 7
+        assert await job.aio.step("blocking", upload) == upload()
+        ran.append("end")
+        if ran.count("end") == 1:
+            raise RuntimeError
+
+    assert (await run_job(sched, name, handler)).state is JobState.SUCCEEDED
+    assert ran == ["fetch", "end", "end"]
 
 
-def test_a_finished_step_cannot_save_or_wait() -> None:
-    ran: list[Step] = []
-    FakeLease(None).job.run_steps({"a": ran.append})
+async def test_each_attempt_receives_the_last_cursor_and_progress_renews_the_attempts(proxy: Proxy, name: str) -> None:
+    cursors: list[Any] = ["7", {"é": [1.5, None]}, 0, "\x7f"]
+    received: list[Any] = []
 
-    with pytest.raises(RuntimeError):
-        ran[0].save(1)
-    with pytest.raises(RuntimeError):
-        ran[0].wait_for(["x"])
+    def load() -> None:
+        job = current_job()
+        received.append(job.cursor)
+        if len(received) <= len(cursors):
+            job.save_cursor("replaced")
+            job.save_cursor(cursors[len(received) - 1])
+            assert job.cursor == cursors[len(received) - 1]
+            raise RuntimeError
+
+    proxy.once("lose response", lambda request: request.path.endswith("/state"))
+    job = await run_job(AsyncSched(proxy.url), name, lambda job: job.step("load", load))
+
+    assert (job.state, received) == (JobState.SUCCEEDED, [None, *cursors])
+    assert [each["number"] for each in saves(proxy)][:5] == [1, 1, 2, 3, 1]
+    assert [each["without_progress"] for each in saves(proxy)][:3] == [True, True, False]
 
 
-@pytest.mark.parametrize(("status", "expected"), [("SUCCEEDED", []), ("FAILED", [False, False])])
-async def test_a_failed_step_discards_its_wait_only_if_a_target_did_not_succeed(status: str, expected: object) -> None:
-    lease = FakeLease(WAITING, status)
+async def test_a_redelivered_lease_continues_its_save_numbers(sched: AsyncSched, proxy: Proxy, name: str) -> None:
+    proxied, polls = AsyncSched(proxy.url), asyncio.Queue[Request]()
 
-    def fail(step: Step) -> None:
-        raise KeyError(step.wait_for(["x", "y"]))
+    @proxied.job(queue=name, retry=FAST_RETRY)
+    async def resume() -> list[Any]:
+        job = current_job()
+        first = await job.aio.step("a", lambda: 0)
+        await job.aio.step("b", lambda: 2)
+        return [first, (await sched.handle(job.id).get()).saved_state]
 
-    async def fail_async(step: AsyncStep) -> None:
-        raise KeyError(await step.wait_for(["x", "y"]))
+    def lose_poll(request: Request) -> Fault | None:
+        if not request.path.endswith(":poll"):
+            return None
+        polls.put_nowait(request)
+        return "lose request"
 
-    with pytest.raises(KeyError):
-        lease.job.run_steps({"a": fail})
-    with pytest.raises(KeyError):
-        await lease.job.aio.run_steps({"a": fail_async})
+    handle = await resume.submit()
+    proxy.fault = lose_poll
+    async with proxied.worker():
+        poll = await polls.get()
+        [leased] = (await sched.call("POST", poll.path, poll.body))["jobs"]
+        save = {"number": 5, "state": '{"steps":[["a","done",1]]}'}
+        await sched.call("POST", f"/v1/leases/{leased['lease']}/state", save)
+        proxy.fault = lambda _: None
+        assert await handle.result() == [1, {"steps": [["a", "done", 1], ["b", "done", 2]]}]
 
-    assert [state["waiting"] for state in lease.states] == expected
+
+async def test_a_step_that_raises_can_be_tried_again_under_its_name(sched: AsyncSched, name: str) -> None:
+    def handler(job: JobContext) -> None:
+        with pytest.raises(ZeroDivisionError):
+            job.step("a", lambda: 1 / 0)
+        assert (job.step("a", lambda: 1), job.step("b", lambda: 2)) == (1, 2)
+
+    job = await run_job(sched, name, handler)
+
+    assert (job.state, job.attempts) == (JobState.SUCCEEDED, 1)
+
+
+async def test_unknown_steps_are_kept_unchanged_and_a_new_step_before_them_warns(
+    proxy: Proxy, name: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    unknown = '["gone","done",{"n":[0.10000000000000000000001,1.10,12345678901234567890],"s":"]\\",:"}]'
+    ran: list[object] = []
+
+    def handler(job: JobContext) -> None:
+        for step in ("inserted", "also", "b"):
+            job.step(step, lambda: ran.append(job.cursor))
+
+    await run_job(AsyncSched(proxy.url), name, handler, state=f'{{"steps":[{unknown},["b","started",0]]}}')
+
+    assert ran == [None, None, 0]
+    assert saves(proxy)[-1]["state"] == f'{{"steps":[{unknown},["b","done"],["inserted","done"],["also","done"]]}}'
+    warnings = [each.args for each in caplog.records if isinstance(each.args, tuple) and name in each.args]
+    assert warnings == [(name, "inserted", ["gone", "b"])]
+
+
+@pytest.mark.parametrize("state", ['{"done":[],"step":"a"}', '{"steps":[5]}', "5", "text"])
+async def test_a_state_without_steps_fails_the_attempt(sched: AsyncSched, name: str, state: str) -> None:
+    ran: list[int] = []
+
+    job = await run_job(sched, name, lambda job: job.step("new", lambda: ran.append(1)), state=state)
+
+    assert (job.state, job.attempts, ran) == (JobState.DEAD, 2, [])
+    assert f"schedctl job requeue {job.id} --start-over" in job.error
+
+
+def after_a_raising_step(job: JobContext) -> None:
+    with suppress(ZeroDivisionError):
+        job.step("raised", lambda: 1 / 0)
+    job.step("next", int)
+
+
+def after_its_step(job: JobContext) -> None:
+    job.step("a", int)
+    job.save_cursor(1)
+
+
+MISTAKES: list[tuple[str, Callable[[JobContext], object]]] = [
+    ("'twice'", lambda job: [job.step("twice", int), job.step("twice", int)]),
+    ("'shared'", lambda job: [job.step("shared", int), job.run_children("shared", [])]),
+    ("'outer'", lambda job: job.step("outer", lambda: job.step("inner", int))),
+    ("'group'", lambda job: job.step("outer", lambda: job.run_children("group", []))),
+    ("'raised'", after_a_raising_step),
+    ("128", lambda job: job.step("", int)),
+    ("128", lambda job: job.step("😀" * 65, int)),
+    ("cursor", lambda job: job.cursor),
+    ("save_cursor()", after_its_step),
+    ("wait_for()", lambda job: job.wait_for(["x"])),
+    ("4,096", lambda job: job.step("a", lambda: job.save_cursor("x" * 5_000))),
+    ("'nan'", lambda job: job.step("nan", lambda: job.save_cursor(float("nan")))),
+    ("'called'", lambda job: job.step("called", 5)),  # type: ignore[arg-type]
+    ("job.aio.step", lambda job: job.step("a", lambda: asyncio.sleep(0))),
+    ("'untyped'", lambda job: job.step("untyped", threading.Event, threading.Event)),
+]
+
+
+@pytest.mark.parametrize(("mentioned", "mistake"), MISTAKES)
+async def test_a_mistake_fails_the_job_permanently_even_if_it_is_caught(
+    sched: AsyncSched, name: str, mentioned: str, mistake: Callable[[JobContext], object]
+) -> None:
+    ran: list[int] = []
+
+    def handler(job: JobContext) -> None:
+        with suppress(Fail):
+            mistake(job)
+        with suppress(Fail):
+            job.step("later", lambda: ran.append(1))
+
+    job = await run_job(sched, name, handler)
+
+    assert (job.state, job.attempts, ran) == (JobState.DEAD, 1, [])
+    assert mentioned in job.error
+
+
+async def forget_step(job: JobContext) -> None:
+    job.aio.step("a", int).close()
+
+
+async def forget_children(job: JobContext) -> None:
+    job.aio.run_children("a", []).close()
+
+
+async def forget_wait(job: JobContext) -> None:
+    await job.aio.step("a", lambda: job.aio.wait_for(["x"]).close())
+
+
+async def leave_running(job: JobContext) -> None:
+    started = asyncio.Event()
+
+    async def run() -> None:
+        started.set()
+        await asyncio.Event().wait()
+
+    asyncio.ensure_future(job.aio.step("a", run))  # noqa: RUF006
+    await started.wait()
+
+
+async def run_together(job: JobContext) -> None:
+    await asyncio.gather(job.aio.step("a", int), job.aio.step("b", int))
+
+
+async def wait_together(job: JobContext) -> None:
+    await job.aio.step("a", lambda: asyncio.gather(job.aio.wait_for(["x"]), job.aio.wait_for(["y"])))
+
+
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+@pytest.mark.parametrize(
+    "handler", [forget_step, forget_children, forget_wait, leave_running, run_together, wait_together]
+)
+async def test_a_call_that_is_not_awaited_in_turn_fails_the_job_permanently(
+    sched: AsyncSched, name: str, handler: Callable[[JobContext], Awaitable[None]]
+) -> None:
+    job = await run_job(sched, name, handler)
+
+    assert (job.state, job.attempts, job.steps) == (JobState.DEAD, 1, ())
+    assert "'a'" in job.error
+
+
+@pytest.mark.parametrize(
+    ("value", "annotation", "size"),
+    [
+        ("é" * 2_500, None, [5_002]),
+        (upload(), None, []),
+        ([float("nan")], None, []),
+        (float("nan"), float | None, []),
+        ({"pages": {1: "a"}}, None, []),
+        (print, None, []),
+        ("7", int, []),
+    ],
+    ids=["large", "untyped", "nan", "typed nan", "key", "function", "mistyped"],
+)
+async def test_a_lost_value_fails_the_job_until_it_starts_over(
+    sched: AsyncSched, name: str, value: object, annotation: object, size: list[int]
+) -> None:
+    ran: list[int] = []
+
+    def produce() -> Any:
+        ran.append(1)
+        return value
+
+    job = await run_job(sched, name, lambda job: job.step("a", produce, annotation))
+    assert (job.state, job.attempts, job.saved_state) == (JobState.DEAD, 1, {"steps": [["a", "lost", *size]]})
+    assert job.steps == (StepInfo("a", "VALUE_LOST"),)
+    assert all(f"{each}" in job.error for each in ["'a'", "--start-over", *size])
+
+    async with sched.worker():
+        for start_over, runs in [(False, 1), (True, 2)]:
+            await sched.call("POST", "/v1/jobs:requeue", {"ids": [name], "start_over": start_over})
+            assert ((await sched.handle(name).wait()).state, len(ran)) == (JobState.DEAD, runs)
+
+
+async def test_a_step_does_not_run_if_its_loss_could_not_be_recorded(sched: AsyncSched, name: str) -> None:
+    ran: list[int] = []
+
+    def handler(job: JobContext) -> None:
+        job.step("a", lambda: "x" * (4_096 - len('{"steps":[["a","done",""]]}')))
+        job.step("b", lambda: ran.append(1))
+
+    job = await run_job(sched, name, handler)
+
+    assert (job.state, job.attempts, job.steps, ran) == (JobState.DEAD, 1, (StepInfo("a", "FINISHED"),), [])
+
+
+async def test_a_job_with_one_attempt_fails_before_its_first_step(sched: AsyncSched, name: str) -> None:
+    ran: list[int] = []
+
+    def handler(job: JobContext) -> None:
+        with suppress(Fail):
+            job.step("a", lambda: ran.append(1))
+
+    job = await run_job(sched, name, handler, retry={"max_attempts": 1})
+
+    assert (job.state, ran) == (JobState.DEAD, [])
+    assert "max_attempts" in job.error
+
+
+async def test_a_rejected_save_fails_the_attempt_even_if_it_is_caught(proxy: Proxy, name: str) -> None:
+    reasons: list[str] = []
+
+    def handler(job: JobContext) -> None:
+        try:
+            job.step("a", int)
+        except SchedError as error:
+            reasons.append(error.reason)
+
+    proxy.once(SchedError("No.", "FEATURE_NOT_ENABLED", code=9), lambda request: request.path.endswith("/state"))
+    job = await run_job(AsyncSched(proxy.url), name, handler)
+
+    assert (job.state, job.attempts, reasons) == (JobState.SUCCEEDED, 2, ["FEATURE_NOT_ENABLED"])
+
+
+async def test_a_job_that_waits_for_capacity_runs_no_step_and_sends_no_ack(proxy: Proxy, name: str) -> None:
+    events: list[object] = []
+
+    def handler(job: JobContext) -> None:
+        try:
+            job.step("a", lambda: events.append("ran"))
+        except Suspended:
+            events.append(job.stop_reason)
+
+    # The cluster has not ended the lease, so the next poll delivers it again.
+    proxy.once({"waits_for_capacity": True}, lambda request: request.path.endswith("/state"))
+    job = await run_job(AsyncSched(proxy.url), name, handler)
+
+    assert (job.state, job.attempts, events) == (JobState.SUCCEEDED, 1, [StopReason.SUSPENDED, "ran"])
+    assert sum("success" in each.body for each in proxy.requests) == 1
+
+
+@pytest.mark.parametrize(("force", "reason"), [(False, StopReason.CANCELLED), (True, StopReason.LEASE_LOST)])
+async def test_a_step_that_returns_after_a_stop_is_not_finished(
+    proxy: Proxy, name: str, force: bool, reason: StopReason
+) -> None:
+    sched, stopped = AsyncSched(proxy.url), list[StopReason | None]()
+
+    def cancel_itself() -> None:
+        sched.sync.handle(name).cancel(force=force)
+        with pytest.raises(JobCancelledError):
+            current_job().save_cursor(1)
+
+    def handler(job: JobContext) -> None:
+        with pytest.raises(JobCancelledError):
+            job.step("a", cancel_itself)
+        stopped.append(job.stop_reason)
+
+    job = await run_job(sched, name, handler)
+
+    assert (job.state, stopped) == (JobState.CANCELLED, [reason])
+    assert saves(proxy)[-1]["state"] == '{"steps":[["a","started",1]]}'
+
+
+@pytest.mark.parametrize(
+    ("point", "steps"),
+    [("step", None), ("children", None), ("cursor", [["a", "started", 5]]), ("value", [["a", "done", 7]])],
+)
+async def test_a_stopping_worker_releases_a_job_at_its_next_step_save_or_call(
+    sched: AsyncSched, name: str, point: str, steps: object
+) -> None:
+    async def stop_at(*points: str) -> None:
+        if point in points:
+            worker.stop()
+            await current_job().aio.dependencies()
+
+    async def load() -> int:
+        await stop_at("cursor")
+        await current_job().aio.save_cursor(5)
+        await stop_at("value")
+        return 7
+
+    @sched.job(queue=name)
+    async def swallow() -> None:
+        job = current_job()
+        await stop_at("step", "children")
+        with suppress(JobCancelledError, asyncio.CancelledError):
+            await (job.aio.run_children("a", []) if point == "children" else job.aio.step("a", load))
+
+    handle = await swallow.submit()
+    worker = sched.worker(shutdown_timeout=None)
+    async with worker:
+        await worker.wait()
+
+    job = await handle.get()
+    assert (job.state, job.attempts, job.saved_state) == (JobState.READY, 0, steps and {"steps": steps})
+    assert job.step == ("a" if steps else "")

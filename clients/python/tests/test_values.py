@@ -108,22 +108,22 @@ async def test_a_model_arrives_unchanged_or_is_rejected(sched: AsyncSched, name:
         echo.prepare([Login(user="anna", password=pydantic.SecretStr("hunter2"))])
 
 
-async def test_a_continuation_reads_its_parents_whole_result(sched: AsyncSched, name: str) -> None:
+async def test_a_continuation_reads_its_predecessors_whole_result(sched: AsyncSched, name: str) -> None:
     @sched.job(queue=name)
     async def quote(count: int) -> list[Price]:
         return [PRICE] * count
 
     @sched.job(queue=name)
     async def total() -> int:
-        return len([price.amount for price in current_job().parent_result(quote)])
+        return len([price.amount for price in current_job().predecessor_result(quote)])
 
     async with sched.worker():
         for count in (1, 60):
             batch = await sched.open_batch(f"{name}-{count}")
-            parent = await batch.submit(quote.using(id="1", on_success=total.prepare()).prepare(count))
+            first = await batch.submit(quote.using(id="1", on_success=total.prepare()).prepare(count))
             await batch.close()
             await batch.wait()
-            assert await total.handle((await parent.get()).raw["followed_by"]).result() == count
+            assert await total.handle((await first.get()).raw["followed_by"]).result() == count
         orphan = await (await total.using(retry={"max_attempts": 1}).submit()).wait()
 
     assert "ResultError" in orphan.error

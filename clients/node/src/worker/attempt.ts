@@ -1,8 +1,10 @@
 import { format } from "node:util";
 import { MAX_PROGRESS_NOTE_CHARS } from "../contract.js";
+import { childSpecs } from "../definition.js";
 import {
   describeError,
   Fail,
+  findChildFailure,
   JobAbortedError,
   JobFailedError,
   messageOf,
@@ -11,20 +13,22 @@ import {
   type StopReason,
 } from "../errors.js";
 import type { JobState } from "../handle.js";
-import { decodePayload, decodeResult, decodeState, encodeResult } from "../json.js";
+import { decodePayload, decodeResult, encodeResult } from "../json.js";
 import { runWithMiddleware } from "../middleware.js";
 import { traceRun } from "../tracing.js";
 import { invalid, milliseconds, text } from "../validation.js";
 import { awaitedTargetOf } from "../waits.js";
-import type { WireAck, WireLease } from "../wire.js";
-import { type Handler, type JobContext, LEASES } from "./context.js";
+import type { WireAck, WireAwaited, WireChildSpec, WireLease } from "../wire.js";
+import { GroupRunner } from "./children.js";
+import type { Handler, JobContext } from "./context.js";
 import type { DeadlockDetector } from "./deadlock-detector.js";
+import { CallGuard } from "./guard.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
 import { Lease } from "./lease.js";
+import { LeaseRequests } from "./lease-requests.js";
 import { JobOutput } from "./output.js";
 import type { WorkerServices } from "./settings.js";
-import { StateSaver } from "./state-saver.js";
-import { runSteps } from "./steps.js";
+import { StepRunner } from "./steps.js";
 import { probeThreadPool } from "./thread-pool.js";
 
 // More than the cluster stores of a result or an error, so that it still detects the truncation.
@@ -49,7 +53,7 @@ export class Attempt {
   readonly #queue: string;
   readonly #lease: Lease;
   readonly #output: JobOutput;
-  readonly #saver: StateSaver;
+  readonly #requests: LeaseRequests;
   readonly #controller = new AbortController();
   #onAbort: (() => void) | undefined;
   #isLeftToExpire = false;
@@ -64,14 +68,14 @@ export class Attempt {
       this.abort(isTimeout ? "RUN_TIMEOUT" : reason);
     };
     this.#output = new JobOutput(services, job);
-    this.#saver = new StateSaver(services.transport, job, {
+    this.#requests = new LeaseRequests(services.transport, job, {
       signal: this.#controller.signal,
       abort,
       isWorkerStopping: () => services.isStopping(),
       flushOutput: () => this.#output.flush(),
     });
     this.#lease = new Lease(services, services.thread, job, (reason) => {
-      if (!this.#saver.mayBeSuspended) abort(reason);
+      if (!this.#requests.mayBeSuspended) abort(reason);
     });
   }
 
@@ -83,7 +87,7 @@ export class Attempt {
   async run(previous: WireAck | undefined, pollEnded: () => Promise<unknown>): Promise<WireAck | undefined> {
     const ack = previous ?? (await this.#execute());
     await this.#output.close();
-    if (!this.#saver.isSuspended) {
+    if (!this.#requests.isSuspended) {
       if ("release" in ack) await pollEnded();
       if (!this.#isLeftToExpire) return (await this.#lease.ack(ack)) ? undefined : ack;
     }
@@ -152,12 +156,20 @@ export class Attempt {
     const { signal } = this.#controller;
     try {
       const { middleware, deadlockDetector } = this.#services;
-      const job = this.#context();
-      const run = () => runWithMiddleware(middleware, job, () => handler(decodePayload(this.#job), job));
-      const traced = () => traceRun(this.#job, this.#queue, run, () => this.#saver.isSuspended);
+      const guard = new CallGuard(this.#requests);
+      const job = this.#context(guard);
+      const call = () => handler(decodePayload(this.#job), job);
+      const run = () => guard.supervise(() => runWithMiddleware(middleware, job, call));
+      const traced = () => traceRun(this.#job, this.#queue, run, () => this.#requests.isSuspended);
       const result = encodeResult(await deadlockDetector.observe(job, traced));
       return { success: result && truncate(result) };
     } catch (error) {
+      const failure = findChildFailure(error);
+      if (failure) {
+        await this.#requests.reportUncaught(failure.group);
+        return { fail: truncate(error === failure ? failure.message : `${messageOf(error)}\n${failure.message}`) };
+      }
+
       if (error instanceof Snooze) return { snooze: error.delay };
       if (error instanceof RateLimited) {
         const pause = { retry_after: `${error.retryAfterMs}ms`, whole_queue: error.wholeQueue };
@@ -169,7 +181,7 @@ export class Attempt {
       }
 
       // The ack of a suspended job is never sent.
-      if (this.#saver.isSuspended || this.#stopReason === "WORKER_STOPPING") return { release: true };
+      if (this.#requests.isSuspended || this.#stopReason === "WORKER_STOPPING") return { release: true };
 
       const isAbort = signal.aborted && error instanceof Error && error.name === "AbortError";
       const description = isAbort ? messageOf(signal.reason) : describeError(error);
@@ -180,8 +192,10 @@ export class Attempt {
     }
   }
 
-  #context(): JobContext {
-    const job = this.#job;
+  #context(guard: CallGuard): JobContext {
+    const [job, requests] = [this.#job, this.#requests];
+    const steps = new StepRunner(job, requests, guard, this.#services.logger);
+    const group = (name: string, specs: WireChildSpec[]) => new GroupRunner(requests, guard, name, specs);
     const context: JobContext = {
       id: job.id,
       type: job.type,
@@ -195,31 +209,39 @@ export class Attempt {
       batch: job.batch,
       schedule: scheduleOf(job),
       signal: this.#controller.signal,
-      savedState: decodeState(job),
       progress: (percent, note = "") => {
         if (!(percent >= 0 && percent <= 100)) invalid("The progress", "between 0 and 100", percent);
         const shortNote = text(note, "The note").slice(0, MAX_PROGRESS_NOTE_CHARS);
         this.#lease.reportProgress(Math.floor(percent), truncate(shortNote));
       },
       print: (...values) => this.#output.write(format(...values)),
-      parentResult: <Result>() => parentResultOf(job) as Result,
-      save: (state, options) => this.#saver.save(state, options),
-      suspend: (state, targets) => this.#saver.suspend(state, targets),
-      waitOutcome: async () => {
-        const { targets = [], timed_out: timedOut = false } = await this.#saver.listAwaited();
-        return { targets: targets.map(awaitedTargetOf), timedOut };
+      predecessorResult: <Result>() => predecessorResultOf(job) as Result,
+      dependencies: async () => ((await requests.read<WireAwaited>("awaited")).dependencies ?? []).map(awaitedTargetOf),
+      step: (name, action) => guard.run(name, () => steps.run(name, action)) as Promise<never>,
+      get cursor() {
+        return steps.cursor;
       },
-      parents: async () => ((await this.#saver.listAwaited()).parents ?? []).map(awaitedTargetOf),
-      runSteps: (steps) => runSteps(context, steps),
+      saveCursor: (cursor) => {
+        // The guard records a failure, so a save that is not awaited need not end the process.
+        const saved = steps.saveCursor(cursor);
+        saved.catch(() => {});
+        return saved;
+      },
+      waitFor: (targets) => guard.mustBeAwaited("waitFor()", steps.waitFor(targets)),
+      runChildren: (name, ...children) =>
+        guard.run(name, () => group(name, childSpecs(...children)).results()) as Promise<never[]>,
+      runChildrenWithOutcomes: (name, ...children) =>
+        guard.run(name, () => group(name, childSpecs(...children)).outcomes()) as Promise<never[]>,
     };
-    LEASES.set(context, job.lease);
-    return context;
+
+    // Reading the cursor outside a step fails the job, which copying or logging the context must not do.
+    return Object.defineProperty(context, "cursor", { enumerable: false });
   }
 }
 
-function parentResultOf(job: WireLease): unknown {
+function predecessorResultOf(job: WireLease): unknown {
   const { "sched-parent": id, "sched-parent-state": state, "sched-parent-error": error } = job.headers ?? {};
-  if (id === undefined) throw new Error(`Job '${job.id}' has no parent job. Submit it as another job's onSuccess.`);
+  if (id === undefined) throw new Error(`Job '${job.id}' has no predecessor. Submit it as another job's onSuccess.`);
   if (state !== "SUCCEEDED") throw new JobFailedError(id, state as JobState, error);
   return decodeResult({
     id,

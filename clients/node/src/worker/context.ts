@@ -1,18 +1,10 @@
 import type { JobDefinition } from "../definition.js";
+import type { Serialized } from "../json.js";
+import type { ChildOptions, ChildrenOptions } from "../options.js";
 import type { Duration, Optional } from "../validation.js";
-import type { AwaitedTarget, WaitOutcome, WaitTargets } from "../waits.js";
-import type { JobStep } from "./steps.js";
+import type { AwaitedTarget, ChildOutcome, WaitOutcome, WaitTargets } from "../waits.js";
 
-/** The lease of each running job, which the submission of a child needs. */
-export const LEASES = new WeakMap<JobContext, string>();
-
-export type SaveOptions = Optional<{
-  /** The name of the current step, for display. Up to 128 characters. */
-  step: string;
-}>;
-
-export type SuspendOptions = WaitTargets &
-  SaveOptions &
+export type WaitForOptions = WaitTargets &
   Optional<{
     /** When the job starts again at the latest, 1 s to 30 days. Default: 1 day. */
     timeout: Duration;
@@ -45,43 +37,67 @@ export interface JobContext {
   readonly schedule: { name: string; fireTime: Date; localFireTime: string; timeZone: string } | undefined;
   /** Aborted with a `JobAbortedError` on cancellation, run timeout, a lost lease, suspension or shutdown. */
   readonly signal: AbortSignal;
-  /** The value that an earlier attempt saved last, or undefined. This attempt's saves do not change it. */
-  readonly savedState: unknown;
   /** Reports progress: 0 to 100, with a note of up to 256 characters. Frequent reports are combined. */
   progress(percent: number, note?: string): void;
   /** Appends a line to the job's output, formatted like `console.log`. `schedctl job log` shows it live. */
   print(...values: unknown[]): void;
   /**
-   * Returns the result of the job that this job follows. Pass the parent's definition to get a typed result.
+   * Returns the result of the job that this job follows. Pass its definition to get a typed result.
    *
-   * @throws {JobFailedError} The parent did not succeed.
+   * @throws {JobFailedError} That job did not succeed.
    * @throws {ResultError} The result exceeds 4 KiB or is not JSON.
    */
-  parentResult<Result = unknown>(parent?: JobDefinition<never, Result>): Result;
+  predecessorResult<Result = unknown>(definition?: JobDefinition<never, Result>): Result;
+  /** Fetches the outcomes and results of the jobs and then the batches in the option `after`. */
+  dependencies(): Promise<AwaitedTarget[]>;
   /**
-   * Saves a JSON value of up to 4 KiB for later attempts, and resolves when it is stored durably. See
-   * docs/develop/resumable-jobs.md.
+   * Runs the function and saves its value. If an earlier attempt has finished the step, returns that value. The value
+   * passes through JSON the first time too, so a `Date` becomes a string.
+   *
+   * The handler runs from its start on every attempt, so put each side effect in a step. Await each step before the
+   * next, and give it its own name of up to 128 characters. The names and values of all steps share 4 KiB. A mistake in
+   * this fails the job permanently, even if the handler catches the `Fail`. See docs/develop/resumable-jobs.md.
    *
    * @throws {JobAbortedError} The handler should stop, also because the worker is shutting down.
-   * @throws {SchedError} The cluster rejected the save, as it does for a job with a single attempt.
    */
-  save(state: unknown, options?: SaveOptions): Promise<void>;
+  step<Value>(name: string, action: () => Value): Promise<Serialized<Awaited<Value>>>;
+  /** The value that the running step saved last, or undefined. Reading it outside a step fails the job permanently. */
+  readonly cursor: unknown;
+  /** Saves a JSON value as the running step's `cursor`, and resolves when it is stored durably. Throws like `step`. */
+  saveCursor(cursor: unknown): Promise<void>;
   /**
-   * Saves like `save`, and ends the handler by throwing `Suspended`. The handler starts again when all targets have
-   * finished, successfully or not, or after the timeout. This uses no attempt.
-   */
-  suspend(state: unknown, targets: SuspendOptions): Promise<never>;
-  /** Fetches the outcomes and results of the last suspension. It has no targets if there was no suspension. */
-  waitOutcome(): Promise<WaitOutcome>;
-  /** Fetches the outcomes and results of the jobs and then the batches in the option `after`. */
-  parents(): Promise<AwaitedTarget[]>;
-  /**
-   * Runs the steps in order, and saves after each. It skips those that an earlier attempt has finished. Work since the
-   * last save runs again. The steps own the saved state, so do not also call `save` or `suspend`. A step that returns
-   * after the signal was aborted is not finished. A step that has saved a cursor or is waiting continues first, even if
-   * a new build has inserted steps before it.
+   * Inside a step, waits for existing jobs and closed batches, without using a slot or an attempt.
    *
-   * @throws {Error} The job was saved in a step that is missing.
+   * It ends the handler by throwing `Suspended`. When the targets have finished, successfully or not, or after the
+   * timeout, the step runs again, and the same call returns the outcome. If the step then throws after a timeout or an
+   * unsuccessful target, its retry waits again. Other targets after the resume, or a second wait without `saveCursor`
+   * in between, fail the job permanently.
    */
-  runSteps(steps: readonly JobStep[]): Promise<void>;
+  waitFor(targets: WaitForOptions): Promise<WaitOutcome>;
+  /**
+   * Runs one child per payload, 0 to 10,000, and returns their results in order. For per-child options, pass a
+   * function.
+   *
+   * Each child is created once. It inherits this job's queue, key, priority and headers, unless its definition or the
+   * options set them. The call ends the handler by throwing `Suspended`, and the job waits without a slot, an attempt
+   * or a timeout. The handler then runs again, and must pass the same type and payloads. The name follows the rules of
+   * `step`. See docs/develop/children.md.
+   *
+   * @throws {ChildFailed} All children have finished, but not all have succeeded.
+   * @throws {SchedError} A child was rejected, for example for its unique key. The next attempt continues with it.
+   * @throws {JobAbortedError} The handler should stop, also because the worker is shutting down.
+   */
+  runChildren<Payload, Result, Options extends ChildOptions>(
+    name: string,
+    definition: JobDefinition<Payload, Result>,
+    payloads: Iterable<NoInfer<Payload>>,
+    options?: ChildrenOptions<Payload, Options>,
+  ): Promise<Result[]>;
+  /** Like `runChildren`, but returns each child's outcome instead of throwing `ChildFailed`. */
+  runChildrenWithOutcomes<Payload, Result, Options extends ChildOptions>(
+    name: string,
+    definition: JobDefinition<Payload, Result>,
+    payloads: Iterable<NoInfer<Payload>>,
+    options?: ChildrenOptions<Payload, Options>,
+  ): Promise<ChildOutcome<Result>[]>;
 }

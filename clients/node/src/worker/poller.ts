@@ -4,8 +4,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { MAX_JOBS_PER_POLL } from "../contract.js";
 import { Deadline } from "../deadline.js";
 import { messageOf, type StopReason } from "../errors.js";
+import { parseOr } from "../json.js";
 import type { WireAck, WireLease } from "../wire.js";
 import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
+import { keepStateText } from "./step-state.js";
 
 // A stopping worker lets its poll finish, so that no job is left in transit. This bounds the delay.
 const WAIT_MS = 2_000;
@@ -93,7 +95,7 @@ export class Poller {
     const deadline = Deadline.forRetries(RETRY_MS);
 
     // A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
-    return transport.request("POST", path, { body, waitMs: WAIT_MS, deadline, alwaysRetry: true });
+    return transport.request("POST", path, { body, waitMs: WAIT_MS, deadline, alwaysRetry: true, parse: parsePoll });
   }
 
   // A response permits a start only while it is fresh. If the process was blocked in the meantime, the job may already
@@ -129,6 +131,12 @@ export class Poller {
       this.#onSlotFreed = resolve;
     });
   }
+}
+
+function parsePoll(json: string): unknown {
+  const response = parseOr(json, undefined) as Partial<PollResponse> | undefined;
+  keepStateText(response?.jobs ?? [], json);
+  return response;
 }
 
 // The wall clock can be set back, and the monotonic clock stops while the machine is suspended.

@@ -1,141 +1,253 @@
-// Named steps with a cursor, on top of saved state. All clients use the same JSON object as the state.
-import { type Duration, invalid, nonEmptyText } from "../validation.js";
-import { WAIT_TARGETS, type WaitOutcome, type WaitTargets } from "../waits.js";
-import type { JobContext } from "./context.js";
+import { hasReason, messageOf } from "../errors.js";
+import { encodeCursor, encodeStepValue } from "../json.js";
+import type { Logger } from "../logger.js";
+import { duration, fields, type Schema } from "../validation.js";
+import { awaitedTargetOf, WAIT_TARGETS, type WaitOutcome } from "../waits.js";
+import type { WireAwaited, WireLease } from "../wire.js";
+import type { WaitForOptions } from "./context.js";
+import type { CallGuard } from "./guard.js";
+import type { LeaseRequests } from "./lease-requests.js";
+import { decodeSteps, encodeSteps, MAX_STATE_BYTES, type StepRecord, type StepRecords } from "./step-state.js";
 
-/** One step of `JobContext.runSteps`. */
-export interface JobStep {
-  /** 1 to 128 characters. It identifies the step across builds. */
+// No marker of a lost value is longer.
+const LARGEST_MARKER: StepRecord = { status: "lost", data: "9".repeat(10) };
+
+const waitForOptions = fields({ ...WAIT_TARGETS, timeout: duration } satisfies Schema<WaitForOptions>);
+
+interface RunningStep {
   name: string;
-  run(step: StepContext): unknown;
+  isInWait: boolean;
+  /** What a wait has returned since the last save. */
+  outcome?: WaitOutcome | undefined;
 }
 
-/** The running step. Its methods throw the same errors as `JobContext.save`, and fail once it has returned. */
-export interface StepContext {
-  readonly name: string;
-  /** The value that this step saved last, or undefined. */
-  readonly cursor: unknown;
-  /** Saves a JSON value, which later attempts receive as this step's `cursor`. */
-  save(cursor: unknown): Promise<void>;
-  /**
-   * Suspends the job like `JobContext.suspend`. The step then runs again, and a call with the same targets returns the
-   * outcome. The cursor must make the step skip its earlier waits. If the step throws after a timeout or an
-   * unsuccessful target, its retry waits again.
-   *
-   * @throws {Error} The step has already waited, and has not saved since.
-   */
-  waitFor(targets: WaitTargets & { timeout?: Duration | undefined }): Promise<WaitOutcome>;
-}
+/** Runs the steps of one attempt. */
+export class StepRunner {
+  readonly #job: WireLease;
+  readonly #lease: LeaseRequests;
+  readonly #guard: CallGuard;
+  readonly #logger: Logger;
+  readonly #reached = new Set<string>();
+  #saved: StepRecords | undefined;
+  #step: RunningStep | undefined;
+  #hasWarned = false;
 
-interface StepState {
-  done: string[];
-  step: string;
-  cursor?: unknown;
-  waiting?: boolean;
-}
-
-export async function runSteps(job: JobContext, steps: readonly JobStep[]): Promise<void> {
-  const names = steps.map(({ name }) => nonEmptyText(name, "The name of a step"));
-  if (new Set(names).size < names.length) invalid("The names of the steps", "distinct", names);
-  const saved = readState(job, names);
-  const resumed = (saved.cursor ?? null) !== null || saved.waiting === true ? saved.step : "";
-  const pending = steps
-    .filter(({ name }) => !saved.done.includes(name))
-    .sort((a, b) => Number(b.name === resumed) - Number(a.name === resumed));
-  let { done } = saved;
-  for (const [index, step] of pending.entries()) {
-    await runStep(job, step, step.name === saved.step ? { ...saved, done } : { done, step: step.name });
-
-    // A step that was asked to stop may have returned early.
-    job.signal.throwIfAborted();
-    done = [...done, step.name];
-    const next = pending[index + 1]?.name ?? "";
-    await job.save({ done, step: next }, { step: next });
-  }
-}
-
-function readState(job: JobContext, names: string[]): StepState {
-  if (job.savedState === undefined) return { done: [], step: "" };
-  const fix = `Deploy a build that has it, or run \`schedctl job requeue ${job.id} --start-over\`.`;
-  const state = job.savedState as Partial<StepState> | null;
-  if (!Array.isArray(state?.done) || typeof state?.step !== "string") {
-    throw new Error(`The job's state was saved by code without steps, which this handler does not have. ${fix}`);
+  constructor(job: WireLease, lease: LeaseRequests, guard: CallGuard, logger: Logger) {
+    this.#job = job;
+    this.#lease = lease;
+    this.#guard = guard;
+    this.#logger = logger;
   }
 
-  if (state.step !== "" && !names.includes(state.step)) {
-    throw new Error(`The job was saved in step '${state.step}', which this handler does not have. ${fix}`);
-  }
-
-  return state as StepState;
-}
-
-async function runStep(job: JobContext, definition: JobStep, start: StepState): Promise<void> {
-  const { done, step } = start;
-  let { cursor, waiting = false } = start;
-  let hasWaited = false;
-  let isClosed = false;
-
-  // The outcome that a wait has returned since the last save.
-  let outcome: WaitOutcome | undefined;
-  const checkOpen = () => {
-    if (isClosed) throw new Error(`Step '${step}' has already returned. Await its saves and waits before it returns.`);
-  };
-  const context: StepContext = {
-    name: step,
-    get cursor() {
-      return cursor;
-    },
-    async save(value) {
-      checkOpen();
-      const endsWait = outcome !== undefined;
-      await job.save({ done, step, cursor: value, waiting: waiting && !endsWait }, { step });
-      cursor = value;
-      if (endsWait) [outcome, waiting, hasWaited] = [undefined, false, false];
-    },
-    async waitFor(targets) {
-      checkOpen();
-      if (hasWaited) {
-        const fix = "Pass all targets to one call, or save a cursor between the waits.";
-        throw new Error(`Step '${step}' waits twice. ${fix}`);
-      }
-
-      hasWaited = true;
-      try {
-        outcome = waiting ? match(await job.waitOutcome(), targets) : undefined;
-        checkOpen();
-        return outcome ?? (await job.suspend({ done, step, cursor, waiting: true }, { ...targets, step }));
-      } catch (error) {
-        hasWaited = false;
-        throw error;
-      }
-    },
-  };
-  try {
-    await definition.run(context);
-    isClosed = true;
-  } catch (error) {
-    isClosed = true;
-
-    // An outcome never changes, so every retry would fail in the same way unless it waits again.
-    if (isUnsuccessful(outcome) && !job.signal.aborted) {
-      await job.save({ done, step, cursor, waiting: false }, { step }).catch(() => {});
+  /** Takes a step that the guard has admitted. */
+  async run(name: string, action: () => unknown): Promise<unknown> {
+    if (typeof action !== "function") {
+      this.#guard.fail(`Step '${name}' needs a function. Pass the function without calling it: () => work().`);
     }
 
-    throw error;
+    this.#saved ??= decodeSteps(this.#job);
+    if (this.#mustRun(name)) {
+      // A job that cannot save, or must wait for capacity, finds out before its first step has had any effect.
+      if (!this.#saved) await this.#save(new Map(), "", { isProgress: false });
+      this.#guard.checkAtSafePoint();
+      const step = { name, isInWait: false };
+      await this.#finish(step, await this.#runInside(step, action));
+    }
+
+    this.#guard.finish(name);
+    return this.#dataOf(name);
   }
+
+  get cursor(): unknown {
+    return this.#dataOf(this.#runningStep("cursor").name);
+  }
+
+  async saveCursor(cursor: unknown): Promise<void> {
+    const step = this.#runningStep("saveCursor()");
+    const { name, outcome } = step;
+    const old = this.#saved?.get(name);
+    const data = this.#encodeCursor(name, cursor);
+    const records = this.#with(name, { status: old?.status === "waiting" && !outcome ? "waiting" : "started", data });
+    if (sizeOf(records) > MAX_STATE_BYTES) {
+      this.#guard.fail(
+        `The cursor of step '${name}' does not fit: the saved state would have ${sizeOf(records)} bytes, but the ` +
+          `limit is ${MAX_STATE_BYTES}. Save a position, such as an ID, instead of the data.`,
+      );
+    }
+
+    await this.#save(records, name, { isProgress: data !== old?.data });
+    if (outcome) step.outcome = undefined;
+    this.#guard.checkAtSafePoint();
+  }
+
+  async waitFor(options: WaitForOptions): Promise<WaitOutcome> {
+    const step = this.#runningStep("waitFor()");
+    this.#guard.check();
+    if (step.isInWait || step.outcome) {
+      const fix = "Pass all targets to one call, or give each wait its own step.";
+      this.#guard.fail(`Step '${step.name}' waits twice. ${fix}`);
+    }
+
+    const wait = waitForOptions(options, "targets");
+    step.isInWait = true;
+    try {
+      if (this.#saved?.get(step.name)?.status !== "waiting") return await this.#suspend(step.name, wait);
+      step.outcome = this.#match(step.name, await this.#lease.read<WireAwaited>("awaited"), wait.jobs, wait.batches);
+      return step.outcome;
+    } finally {
+      step.isInWait = false;
+    }
+  }
+
+  #mustRun(name: string): boolean {
+    this.#reached.add(name);
+    const record = this.#saved?.get(name);
+    if (record?.status === "done") return false;
+    if (record?.status === "lost") this.#failForLostValue(name, record);
+    if (sizeOf(this.#with(name, LARGEST_MARKER)) > MAX_STATE_BYTES) {
+      this.#guard.fail(
+        `Step '${name}' cannot run, because ${this.#saved?.size} steps have filled the saved state of ` +
+          `${MAX_STATE_BYTES} bytes. Return smaller values, or replace a loop of steps by a cursor or children.`,
+      );
+    }
+
+    const skipped = [...(this.#saved?.keys() ?? [])].filter((each) => !this.#reached.has(each));
+    if (!record && skipped.length > 0 && !this.#hasWarned) {
+      this.#hasWarned = true;
+      this.#logger.warn(
+        `Job '${this.#job.id}' runs the new step '${name}' before its stored steps '${skipped.join("', '")}'. ` +
+          "A renamed step repeats its work.",
+      );
+    }
+
+    return true;
+  }
+
+  async #runInside(step: RunningStep, action: () => unknown): Promise<unknown> {
+    this.#step = step;
+    try {
+      return await action();
+    } catch (error) {
+      this.#step = undefined;
+
+      // An outcome never changes, so every retry would fail in the same way unless it waits again.
+      if (isUnsuccessful(step.outcome) && !this.#lease.signal.aborted) {
+        const records = this.#with(step.name, { ...this.#saved?.get(step.name), status: "started" });
+        await this.#save(records, step.name, { isProgress: false }).catch(() => {});
+      }
+
+      throw error;
+    } finally {
+      this.#step = undefined;
+    }
+  }
+
+  async #finish({ name, isInWait, outcome }: RunningStep, value: unknown): Promise<void> {
+    if (isInWait) this.#guard.fail(`Step '${name}' returned before its wait had ended. Await waitFor().`);
+
+    // A step that was asked to stop may have returned early.
+    this.#guard.check();
+    if (outcome && value === outcome) {
+      this.#guard.fail(`Step '${name}' returned a WaitOutcome. Return what you need, such as a result.`);
+    }
+
+    let data: string | undefined;
+    try {
+      data = encodeStepValue(value);
+    } catch (error) {
+      return this.#loseValue(name, { status: "lost" }, messageOf(error));
+    }
+
+    const records = this.#with(name, { status: "done", data });
+    if (sizeOf(records) > MAX_STATE_BYTES) {
+      return this.#loseValue(name, { status: "lost", data: `${Buffer.byteLength(data ?? "")}` });
+    }
+
+    await this.#save(records, name);
+    this.#guard.checkAtSafePoint();
+  }
+
+  async #loseValue(name: string, record: StepRecord, cause?: string): Promise<never> {
+    await this.#save(this.#with(name, record), name);
+    this.#failForLostValue(name, record, cause);
+  }
+
+  #failForLostValue(name: string, { data: size }: StepRecord, cause = ""): never {
+    const problem = size
+      ? `of ${size} bytes does not fit: all steps share ${MAX_STATE_BYTES} bytes. Store the data elsewhere, and ` +
+        "return a reference to it"
+      : "cannot be serialized. Return plain JSON";
+    const fix = `Then run \`schedctl job requeue ${this.#job.id} --start-over\`, which repeats all steps.`;
+    this.#guard.fail(`Step '${name}' has run, but its value ${problem}. ${fix} ${cause}`.trimEnd());
+  }
+
+  #encodeCursor(name: string, cursor: unknown): string | undefined {
+    try {
+      return encodeCursor(cursor);
+    } catch (error) {
+      this.#guard.fail(`The cursor of step '${name}' cannot be stored. ${messageOf(error)}`);
+    }
+  }
+
+  #suspend(name: string, wait: object): Promise<never> {
+    // The cluster keeps only the last suspension, so any other waiting step has to wait again.
+    const records = new Map(this.#saved);
+    for (const [other, { status, data }] of records) {
+      if (status === "waiting") records.set(other, { status: "started", data });
+    }
+
+    records.set(name, { ...records.get(name), status: "waiting" });
+    return this.#lease.suspend({ state: encodeSteps(records), step: name, wait });
+  }
+
+  // Returns the outcome in the order of the targets.
+  #match(name: string, awaited: WireAwaited, jobs: string[] = [], batches: string[] = []): WaitOutcome {
+    const found = (awaited.targets ?? []).map(awaitedTargetOf);
+    const wanted = [
+      ...jobs.map((id) => found.find(({ job }) => job === id)),
+      ...batches.map((each) => found.find(({ batch }) => batch === each)),
+    ];
+    const targets = wanted.filter((target) => target !== undefined);
+    if (targets.length < wanted.length || new Set(targets).size < found.length) {
+      this.#guard.fail(
+        `Step '${name}' waits for other targets than before its suspension. It runs again from its start, so it must ` +
+          "not submit the jobs that it waits for. Use runChildren(), or submit in an earlier step.",
+      );
+    }
+
+    return { targets, timedOut: awaited.timed_out ?? false };
+  }
+
+  async #save(records: StepRecords, step: string, { isProgress = true } = {}): Promise<void> {
+    try {
+      await this.#lease.save({ state: encodeSteps(records), step, without_progress: !isProgress });
+    } catch (error) {
+      if (hasReason(error, "INVALID_STATE")) this.#guard.fail(`The job cannot have steps. ${error.message}`);
+      this.#guard.end(error);
+    }
+
+    this.#saved = records;
+  }
+
+  #runningStep(member: string): RunningStep {
+    const fix = "Use it in the function of job.step().";
+    return this.#step ?? this.#guard.fail(`${member} is available only inside a step. ${fix}`);
+  }
+
+  #with(name: string, record: StepRecord): StepRecords {
+    return new Map(this.#saved).set(name, record);
+  }
+
+  #dataOf(name: string): unknown {
+    const data = this.#saved?.get(name)?.data;
+    return data && JSON.parse(data);
+  }
+}
+
+function sizeOf(records: StepRecords): number {
+  return Buffer.byteLength(encodeSteps(records));
 }
 
 function isUnsuccessful(outcome: WaitOutcome | undefined): boolean {
   return outcome !== undefined && (outcome.timedOut || outcome.targets.some(({ status }) => status !== "SUCCEEDED"));
-}
-
-// Returns the outcome in the order of the targets, or undefined if it belongs to a wait for other targets.
-function match(outcome: WaitOutcome, { jobs = [], batches = [] }: WaitTargets): WaitOutcome | undefined {
-  const found = [
-    ...WAIT_TARGETS.jobs(jobs, "targets.jobs").map((id) => outcome.targets.find(({ job }) => job === id)),
-    ...WAIT_TARGETS.batches(batches, "targets.batches").map((name) => outcome.targets.find((t) => t.batch === name)),
-  ];
-  const targets = found.flatMap((target) => (target ? [target] : []));
-  const isSame = targets.length === found.length && new Set(targets).size === outcome.targets.length;
-  return isSame && targets.length > 0 ? { ...outcome, targets } : undefined;
 }

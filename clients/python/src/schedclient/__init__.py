@@ -9,6 +9,7 @@ from ._calendars import AsyncCalendars, CalendarInfo, CalendarOptions, CalendarR
 from ._clients import AsyncSched, Sched
 from ._definitions import AsyncJobDefinition, JobDefinition
 from ._errors import (
+    ChildFailed,
     Fail,
     JobCancelledError,
     JobFailedError,
@@ -21,7 +22,20 @@ from ._errors import (
 )
 from ._handles import AsyncJobHandle, JobHandle
 from ._keys import AsyncKeys, KeyLimits, Keys, KeySettings
-from ._models import BatchInfo, BatchState, JobInfo, JobState, Pause, PauseSource, Progress, WaitTarget
+from ._models import (
+    BatchInfo,
+    BatchState,
+    ChildGroup,
+    ChildOrigin,
+    FailedChild,
+    JobInfo,
+    JobState,
+    Pause,
+    PauseSource,
+    Progress,
+    StepInfo,
+    WaitTarget,
+)
 from ._options import (
     After,
     DefinitionOptions,
@@ -34,10 +48,9 @@ from ._options import (
     ScheduleOptions,
     UniqueKey,
 )
-from ._waits import AwaitedTarget, WaitOutcome
+from ._waits import AwaitedTarget, ChildOutcome, WaitOutcome
 from ._worker.context import AsyncJobContext, JobContext, StopReason, current_job
 from ._worker.settings import WorkerOptions
-from ._worker.steps import AsyncStep, Step
 from ._worker.worker import Worker
 
 __all__ = [
@@ -49,7 +62,6 @@ __all__ = [
     "AsyncJobHandle",
     "AsyncKeys",
     "AsyncSched",
-    "AsyncStep",
     "AwaitedTarget",
     "Batch",
     "BatchInfo",
@@ -58,9 +70,14 @@ __all__ = [
     "CalendarOptions",
     "CalendarResult",
     "Calendars",
+    "ChildFailed",
+    "ChildGroup",
+    "ChildOrigin",
+    "ChildOutcome",
     "DefinitionOptions",
     "Duration",
     "Fail",
+    "FailedChild",
     "JobCancelledError",
     "JobContext",
     "JobDefinition",
@@ -85,7 +102,7 @@ __all__ = [
     "SchedError",
     "ScheduleOptions",
     "Snooze",
-    "Step",
+    "StepInfo",
     "StopReason",
     "SubmitManyError",
     "Suspended",

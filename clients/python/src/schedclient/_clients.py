@@ -17,6 +17,7 @@ from ._handles import AsyncJobHandle, JobHandle
 from ._keys import AsyncKeys, Keys
 from ._models import JobInfo, Json
 from ._options import (
+    IMPLICIT_QUEUE,
     DefinitionOptions,
     JobOptions,
     PreparedJob,
@@ -107,7 +108,7 @@ class _Client:
         """Adds a function that receives each job before its submission, and returns it or ``job.using(...)``.
 
         The functions run in the order of registration, in the submitter's thread or task, and can raise to reject the
-        job. They are not called for continuations, batch follow-ups and schedule runs, which the cluster submits.
+        job. They are not called for children, continuations, batch follow-ups and schedule runs.
         """
         if inspect.iscoroutinefunction(middleware):
             raise TypeError("An on_submit function also runs in blocking calls. Define it with 'def', not 'async def'.")
@@ -147,8 +148,8 @@ class _Client:
         return client
 
     def _define(self, kind: type[Any], function: Any, name: str | None, options: Mapping[str, Any]) -> Any:
-        # The queue is always explicit, because a continuation would otherwise inherit the queue of its parent.
-        checked = {"queue": "default"} | check_options(options, DefinitionOptions)
+        # The queue is always explicit, because a continuation would otherwise inherit the queue of its predecessor.
+        checked = {"queue": IMPLICIT_QUEUE} | check_options(options, DefinitionOptions)
 
         def define(function: Callable[..., Any]) -> Any:
             if not callable(function):

@@ -5,12 +5,14 @@ that the stored bytes are valid JSON for every value.
 """
 
 import base64
+import functools
 import inspect
 import json
+import re
+import types
 import typing
 from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta
-from functools import cached_property
 from typing import Any
 
 import pydantic
@@ -26,6 +28,9 @@ UNSTORED_RESULT = "The handler's result could not be stored: "
 
 # Pydantic writes this in place of a secret.
 _SECRET_MASK = "**********"
+
+# A string, or a character that gives JSON its structure.
+_JSON_TOKEN = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"|[][{},:]')
 
 
 def _reject(value: object) -> typing.NoReturn:
@@ -56,6 +61,44 @@ def escape_surrogates(text: str) -> str:
 def to_json(value: object) -> str:
     """Encodes a payload or result. Tuples become lists, and keys become strings. Other types are rejected."""
     return escape_surrogates(_VALUES.encode(value))
+
+
+def to_exact_json(value: object) -> str | None:
+    """Like ``to_json``, but rejects keys that would become strings. Returns None for None."""
+    text = to_json(value)
+    _check_keys(value)
+    return None if value is None else text
+
+
+def _check_keys(value: object) -> None:
+    if isinstance(value, dict):
+        if keys := [key for key in value if not isinstance(key, str)]:
+            raise TypeError(f"JSON would change the key {keys[0]!r} to a string.")
+        value = list(value.values())
+    if isinstance(value, list | tuple):
+        for item in value:
+            _check_keys(item)
+
+
+def split_json(text: str) -> list[str]:
+    """Returns the unchanged text of each item of a valid JSON array, or of each name and value of an object."""
+    parts, depth, start = [], 0, 0
+    for token in _JSON_TOKEN.finditer(text):
+        if token[0] in "[{":
+            depth += 1
+            start = token.end() if depth == 1 else start
+        elif token[0] in ",:]}":
+            if depth == 1:
+                parts.append(text[start : token.start()].strip())
+                start = token.end()
+            depth -= token[0] in "]}"
+    return list(filter(None, parts))
+
+
+def json_member(text: str, name: str) -> str:
+    """Returns the unchanged text of a value in a valid JSON object."""
+    parts = split_json(text)
+    return parts[2 * [json.loads(key) for key in parts[::2]].index(name) + 1]
 
 
 def encode_request(body: object) -> bytes:
@@ -124,6 +167,12 @@ class ValueCodec:
             raise TypeError(f"{self._label} has a secret, which would be stored as asterisks. Pass a reference to it.")
         return dumped
 
+    def dump_exactly(self, value: Any) -> str | None:
+        """Returns JSON text that ``load`` accepts, or None for None."""
+        text = to_exact_json(self.dump(value))
+        self.load(json.loads(text or "null"))
+        return text
+
     def load(self, value: Any) -> Any:
         if self._adapter is None:
             return value
@@ -146,6 +195,19 @@ def _has_secret(value: object) -> bool:
 UNTYPED = ValueCodec("The value")
 
 
+def return_annotation(function: Callable[..., Any]) -> Any:
+    """Returns ``Any`` if there is none. The annotations of the parameters need not be available at run time."""
+    while isinstance(function := inspect.unwrap(function), functools.partial):
+        function = function.func
+    if not inspect.isroutine(function) or "return" not in getattr(function, "__annotations__", {}):
+        return Any
+    holder = types.SimpleNamespace(__annotations__={"return": function.__annotations__["return"]})
+    try:
+        return typing.get_type_hints(holder, getattr(function, "__globals__", {}), include_extras=True)["return"]
+    except NameError as error:
+        raise TypeError(f"Cannot read its return annotation: {error}. Import it at run time, or pass type=.") from None
+
+
 class FunctionCodec:
     """Converts a function's arguments to and from a JSON object that has one property per argument."""
 
@@ -163,7 +225,7 @@ class FunctionCodec:
                 self._keywords = parameter.name
 
     # Annotations are read at first use, because they may name classes that are defined after the function.
-    @cached_property
+    @functools.cached_property
     def _annotations(self) -> dict[str, Any]:
         if not inspect.isroutine(self._function):
             return {}
@@ -172,14 +234,14 @@ class FunctionCodec:
         except NameError as error:
             raise TypeError(f"Cannot read the annotations of {self._name}: {error}. Import it at run time.") from None
 
-    @cached_property
+    @functools.cached_property
     def _parameters(self) -> dict[str, ValueCodec]:
         return {
             name: ValueCodec(f"The argument '{name}' of {self._name}", self._annotations.get(name, Any))
             for name in self._signature.parameters
         }
 
-    @cached_property
+    @functools.cached_property
     def result(self) -> ValueCodec:
         return ValueCodec(f"The result of {self._name}", self._annotations.get("return", Any))
 

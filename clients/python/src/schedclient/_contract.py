@@ -86,4 +86,6 @@ RETRYABLE_BY_REASON = {
     "UNKNOWN_FIELD": False,
     "FEATURE_NOT_ENABLED": False,
     "DEPENDENCY_CYCLE": False,
+    "CHILDREN_CHANGED": False,
+    "FAMILY_TOO_LARGE": False,
 }

@@ -14,10 +14,10 @@ from ._codec import UNTYPED, FunctionCodec, ValueCodec, encode_request, payload_
 from ._contract import MAX_CONTINUATIONS
 from ._errors import SchedError, SubmitManyError
 from ._models import BatchInfo, JobInfo, Json
-from ._options import CONTINUATIONS, PreparedJob, merge_options
+from ._options import CONTINUATIONS, IMPLICIT_QUEUE, PreparedJob, merge_options
 from ._submitter import Outcome, Submitter, links_of
 from ._transport import Transport, back_off, segment
-from ._worker.context import RunMiddleware, current_job
+from ._worker.context import RunMiddleware
 
 H = TypeVar("H")
 Info = TypeVar("Info", JobInfo, BatchInfo)
@@ -77,6 +77,12 @@ class Core:
         for name in CONTINUATIONS:
             if name in spec:
                 spec[name] = self.spec_of(spec[name], depth + 1)
+        return spec
+
+    def spec_of_child(self, job: PreparedJob[Any]) -> Json:
+        spec = self.spec_of(check_prepared(job))
+        if spec.get("queue") is IMPLICIT_QUEUE:
+            del spec["queue"]
         return spec
 
     def submit(self, job: PreparedJob[Any], new_handle: HandleFactory[H]) -> H:
@@ -188,11 +194,7 @@ class Core:
 
     def _encode(self, job: PreparedJob[Any]) -> bytes:
         spec = self.spec_of(job)
-        if "child" in spec:
-            if "id" in spec:
-                raise ValueError("'child' and 'id' are mutually exclusive, because a child's ID derives from its name.")
-            spec["id"], spec["parent_lease"] = spec.pop("child"), current_job()._lease.name
-        elif spec.get("id", "") == "":
+        if spec.get("id", "") == "":
             if spec.get("batch"):
                 raise ValueError("A job in a batch needs an ID that is the same in every run. Set it with using(id=).")
             spec["id"] = _new_id()

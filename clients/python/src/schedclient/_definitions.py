@@ -42,7 +42,7 @@ class Definition(Generic[P, R, T]):
         return self.__class__(self._core, self._handler, self._function, merged)
 
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> PreparedJob[R]:
-        """Returns a job with these arguments without submitting it, for a continuation, batch or schedule."""
+        """Returns a job with these arguments without submitting it, for a child, continuation, batch or schedule."""
         return self._prepare(args, kwargs)
 
     def submit_on_commit(self, /, *args: P.args, **kwargs: P.kwargs) -> None:

@@ -5,10 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ._contract import RETRYABLE_BY_REASON
 from ._models import JobInfo, parse_seconds
+
+if TYPE_CHECKING:
+    from ._waits import ChildOutcome
 
 UNKNOWN, INVALID_ARGUMENT, DEADLINE_EXCEEDED, PERMISSION_DENIED, RESOURCE_EXHAUSTED = 2, 3, 4, 7, 8
 NOT_FOUND, INTERNAL, UNAVAILABLE = 5, 13, 14
@@ -70,12 +73,38 @@ class JobFailedError(Exception):
         return f"Job '{self.job.id}' is {self.job.state}. {self.job.error}".rstrip()
 
 
+class ChildFailed(Exception):
+    """All children of ``JobContext.run_children`` have finished, but not all have succeeded.
+
+    If this leaves the handler, also as the cause in ``raise ... from``, the job is dead without retries. Requeuing the
+    job then requeues the group's dead children.
+
+    Attributes:
+        group: The group's name.
+        count: The number of children in the group.
+        failed_count: The number of children that have not succeeded.
+        failures: The first ten of those children.
+    """
+
+    def __init__(self, group: str, count: int, failed_count: int, failures: Sequence[ChildOutcome[Any]]) -> None:
+        super().__init__(group, count, failed_count, failures)
+        self.group = group
+        self.count = count
+        self.failed_count = failed_count
+        self.failures = failures
+
+    def __str__(self) -> str:
+        summary = f"{self.failed_count} of the {self.count} children in group '{self.group}' did not succeed."
+        lines = (f"Child {each.index} (job '{each.id}') is {each.status}. {each.error}" for each in self.failures)
+        return "\n".join([summary, *map(str.rstrip, lines)])
+
+
 class ResultError(Exception):
     """A job succeeded, but its result was too large, could not be stored, or does not have the declared type."""
 
 
 class JobCancelledError(Exception):
-    """Raised by ``JobContext.raise_if_cancelled`` and ``JobContext.save`` in a handler that should stop."""
+    """Raised by ``JobContext.raise_if_cancelled`` and by steps and children in a handler that should stop."""
 
 
 class Suspended(BaseException):

@@ -3,7 +3,7 @@
 import base64
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
@@ -79,6 +79,74 @@ class WaitTarget:
 
 
 @dataclass(frozen=True, slots=True)
+class ChildOrigin:
+    """A child's parent (an ID), the name of its group, and its position in the group, from 0."""
+
+    parent: str
+    group: str
+    index: int
+
+    @staticmethod
+    def parse(origin: Json) -> "ChildOrigin":
+        return ChildOrigin(origin["parent"], origin["group"], origin.get("index", 0))
+
+
+@dataclass(frozen=True, slots=True)
+class StepInfo:
+    """A step in a job's saved state. ``state`` is STARTED, WAITING, FINISHED or VALUE_LOST."""
+
+    name: str
+    state: str
+
+    @staticmethod
+    def parse(step: Json) -> "StepInfo":
+        return StepInfo(step.get("name", ""), step.get("state", "").removeprefix("STEP_"))
+
+
+@dataclass(frozen=True, slots=True)
+class FailedChild:
+    """A child that has finished without success, with the start of its error."""
+
+    id: str
+    index: int
+    state: JobState
+    error: str
+
+    @staticmethod
+    def parse(child: Json) -> "FailedChild":
+        return FailedChild(child.get("id", ""), child.get("index", 0), JobState(child["state"]), child.get("error", ""))
+
+
+@dataclass(frozen=True, slots=True)
+class ChildGroup:
+    """The children of one ``run_children`` call. ``counts`` has those that exist, by state.
+
+    ``failures`` has the first ten that have failed, and ``wait_reason`` is that of the first waiting child.
+    ``uncaught`` is true if the group has failed its parent, whose requeue then also requeues the dead children.
+    """
+
+    name: str
+    count: int
+    counts: Mapping[JobState, int]
+    finished: bool
+    failures: tuple[FailedChild, ...]
+    wait_reason: str
+    uncaught: bool
+
+    @staticmethod
+    def parse(group: Json) -> "ChildGroup":
+        return ChildGroup(
+            name=group["name"],
+            count=group.get("count", 0),
+            counts=_parse_counts(group.get("states", ())),
+            finished=group.get("finished", False),
+            failures=tuple(map(FailedChild.parse, group.get("failures", ()))),
+            wait_reason=group.get("wait_reason", ""),
+            uncaught=group.get("uncaught", False),
+        )
+
+
+@dataclass(frozen=True, slots=True)
 class JobInfo:
     """A job at one point in time. ``raw`` has every field of the HTTP API's response.
 
@@ -86,8 +154,12 @@ class JobInfo:
     ``pauses`` has the pauses of a waiting job's key and queue. ``held_by_override`` is true if a limit in its key's
     override holds a ready job back.
 
-    ``saved_state`` and ``step`` are those of the handler's last save. ``waits_for`` has the job's parents, or the
-    targets of its suspension if ``suspended`` is true. ``awaited_by`` has the IDs of up to 100 jobs that wait for it.
+    ``saved_state`` and ``step`` are those of the handler's last save. ``waits_for`` has the job's dependencies, or the
+    targets of its wait. ``suspended`` is true while the handler waits for those targets, its children or capacity.
+    ``awaited_by`` has the IDs of up to 100 jobs that wait for it.
+
+    ``child_of`` is set for a child. ``steps`` and ``children`` (the last 100 groups) are kept while the job can run
+    again; ``has_children`` remains true after that.
     """
 
     id: str
@@ -106,6 +178,10 @@ class JobInfo:
     waits_for: tuple[WaitTarget, ...]
     suspended: bool
     awaited_by: tuple[str, ...]
+    child_of: ChildOrigin | None
+    steps: tuple[StepInfo, ...]
+    children: tuple[ChildGroup, ...]
+    has_children: bool
     raw: Mapping[str, Any] = field(repr=False)
 
     @property
@@ -133,6 +209,10 @@ class JobInfo:
             waits_for=tuple(map(WaitTarget.parse, job.get("waits_for", ()))),
             suspended=job.get("suspended", False),
             awaited_by=tuple(job.get("awaited_by", ())),
+            child_of=ChildOrigin.parse(job["child_of"]) if "child_of" in job else None,
+            steps=tuple(map(StepInfo.parse, job.get("steps", ()))),
+            children=tuple(map(ChildGroup.parse, job.get("children", ()))),
+            has_children=job.get("has_children", False),
             raw=job,
         )
 
@@ -165,11 +245,15 @@ class BatchInfo:
             state=BatchState(batch["state"]),
             jobs=int(batch.get("jobs", 0)),
             unfinished=int(batch.get("unfinished", 0)),
-            counts={JobState(each["state"]): int(each.get("count", 0)) for each in batch.get("finished", ())},
+            counts=_parse_counts(batch.get("finished", ())),
             failed=batch.get("failed", False),
             awaited_by=tuple(batch.get("awaited_by", ())),
             raw=batch,
         )
+
+
+def _parse_counts(counts: Iterable[Json]) -> dict[JobState, int]:
+    return {JobState(each["state"]): int(each.get("count", 0)) for each in counts}
 
 
 def read_bytes_field(message: Mapping[str, Any], name: str) -> Any:

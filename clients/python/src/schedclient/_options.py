@@ -27,7 +27,7 @@ JobRef = str | HasId
 
 @dataclass(frozen=True, slots=True)
 class PreparedJob(Generic[R_co]):
-    """A job that has not been submitted: a continuation, the job of a schedule, or an item for ``submit_many``."""
+    """A job that has not been submitted: a continuation, a child, a schedule's job, or one for ``submit_many``."""
 
     type: str
     _payload: Json = field(repr=False)
@@ -67,12 +67,12 @@ class UniqueKey(TypedDict, total=False):
 
 
 class After(TypedDict, total=False):
-    """A job's parents: 1 to 100 jobs and closed batches. See docs/develop/dependencies.md."""
+    """A job's dependencies: 1 to 100 jobs and closed batches. See docs/develop/dependencies.md."""
 
     jobs: Sequence[JobRef]
     batches: Sequence[str]
     on_failure: Literal["WAIT", "CANCEL", "RUN"]
-    """If a parent fails, the job waits for its requeue, is cancelled, or runs anyway. Default: WAIT."""
+    """If a dependency fails, the job waits for its requeue, is cancelled, or runs anyway. Default: WAIT."""
 
 
 class DefinitionOptions(TypedDict, total=False):
@@ -107,9 +107,6 @@ class JobOptions(DefinitionOptions, total=False):
     batch: str | None
     after: After | Sequence[JobRef] | None
     """The jobs and batches that must finish first. They must exist, or come earlier in the same ``submit_many``."""
-    child: str | None
-    """Makes the job a child of ``current_job()``, with this name. A repeated name returns the first job. Not allowed
-    with ``id`` or ``batch``."""
 
 
 class DayInterval(TypedDict, total=False):
@@ -176,6 +173,13 @@ class QueueOptions(TypedDict, total=False):
     """If false, workers poll the queue only if their option ``queues`` lists it. Default: true."""
 
 
+class _ImplicitQueue(str):
+    __slots__ = ()
+
+
+IMPLICIT_QUEUE = _ImplicitQueue("default")
+"""The queue of a definition that sets none. Unlike an explicit "default", it lets a child inherit its queue."""
+
 CONTINUATIONS = ("on_success", "on_dead")
 
 _NESTED: dict[str, type] = {
@@ -230,8 +234,6 @@ def check_options(options: Mapping[str, Any], schema: type, prefix: str = "") ->
 def check_continuation(name: str, value: object) -> None:
     if not isinstance(value, PreparedJob | str):
         raise TypeError(f"'{name}' must be a job type or the result of prepare(), not {value!r}.")
-    if isinstance(value, PreparedJob) and "child" in value.options:
-        raise ValueError(f"'{name}' cannot have the option 'child', because the cluster submits it. Remove the option.")
 
 
 def job_ids(jobs: Iterable[JobRef]) -> list[str]:

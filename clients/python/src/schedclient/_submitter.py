@@ -42,7 +42,7 @@ class Links(NamedTuple):
     """What connects a job to the other jobs of its ``submit_many`` call."""
 
     id: str | None
-    parents: Sequence[str]
+    dependencies: Sequence[str]
 
 
 @dataclass(slots=True)
@@ -69,14 +69,14 @@ class _Call:
         self._stop_error: SchedError | None = None
 
         # For each job that was not created, the error that its dependents get.
-        self._parent_errors: dict[str | None, SchedError] = {}
+        self._dependency_errors: dict[str | None, SchedError] = {}
 
     async def send(
         self, jobs: Sequence[_Submission], send: Callable[[Sequence[_Submission]], Awaitable[list[Outcome]]]
     ) -> list[Outcome]:
         outcomes: dict[int, Outcome] = {}
         for i, job in enumerate(jobs):
-            if error := self.find_parent_error(job) or self._stop_error:
+            if error := self.find_dependency_error(job) or self._stop_error:
                 outcomes[i] = self.record(job, error)
         if sent := [i for i in range(len(jobs)) if i not in outcomes]:
             for i, outcome in zip(sent, await send([jobs[i] for i in sent]), strict=True):
@@ -89,16 +89,16 @@ class _Call:
         job_id = job.links.id
         if isinstance(outcome, SchedError) and _can_resubmit(outcome):
             self._stop_error = self._stop_error or outcome
-            self._parent_errors[job_id] = outcome
+            self._dependency_errors[job_id] = outcome
         elif isinstance(outcome, SchedError) or outcome.get("superseded"):
             message = f"Cannot wait for job '{job_id}', because it was rejected earlier in this call. Fix it first."
-            self._parent_errors[job_id] = SchedError(message, "JOB_NOT_FOUND", {"id": f"{job_id}"}, NOT_FOUND)
+            self._dependency_errors[job_id] = SchedError(message, "JOB_NOT_FOUND", {"id": f"{job_id}"}, NOT_FOUND)
         return outcome
 
-    def find_parent_error(self, job: _Submission) -> SchedError | None:
-        """In a request without the failed parent, the cluster would let an older job with its ID take its place."""
-        parents = job.links.parents if job.links else ()
-        return next((self._parent_errors[parent] for parent in parents if parent in self._parent_errors), None)
+    def find_dependency_error(self, job: _Submission) -> SchedError | None:
+        """In a request without the failed dependency, an older job with its ID would take its place."""
+        dependencies = job.links.dependencies if job.links else ()
+        return next(filter(None, map(self._dependency_errors.get, dependencies)), None)
 
 
 class Submitter:
@@ -134,7 +134,7 @@ class Submitter:
         # Cancelling this coroutine ends its retries, so the jobs need no futures of their own.
         unused = concurrent.futures.Future[Outcome]()
         while (start := len(outcomes)) < len(jobs):
-            end = start + _count_that_fits([len(job) for job in jobs[start : start + MAX_JOBS_PER_REQUEST]])
+            end = start + count_that_fits([len(job) for job in jobs[start : start + MAX_JOBS_PER_REQUEST]])
             deadline = time.monotonic() + self._transport.timeout
             request = [_Submission(jobs[i], unused, deadline, links[i]) for i in range(start, end)]
             outcomes += await call.send(request, self._send)
@@ -166,7 +166,7 @@ class Submitter:
 
     def _take(self) -> list[_Submission]:
         sizes = [len(self._waiting[i].job) for i in range(min(len(self._waiting), MAX_JOBS_PER_REQUEST))]
-        taken = [self._waiting.popleft() for _ in range(_count_that_fits(sizes))]
+        taken = [self._waiting.popleft() for _ in range(count_that_fits(sizes))]
         return [each for each in taken if not each.future.cancelled()]
 
     async def _complete(self, chunk: list[_Submission]) -> None:
@@ -239,21 +239,21 @@ def _can_resubmit(error: SchedError) -> bool:
 
 
 def _fail_dependents(jobs: Sequence[_Submission], outcomes: list[Outcome]) -> None:
-    """Replaces the transient errors of the jobs whose parents will not be sent again."""
+    """Replaces the transient errors of the jobs whose dependencies will not be sent again."""
     call = _Call()
     for i, job in enumerate(jobs):
         if isinstance(outcome := outcomes[i], SchedError):
-            error = call.find_parent_error(job) if outcome.transient else outcome
+            error = call.find_dependency_error(job) if outcome.transient else outcome
             outcomes[i] = call.record(job, error) if error else outcome
         else:
             call.record(job, outcome)
 
 
-def _count_that_fits(sizes: Sequence[int]) -> int:
+def count_that_fits(sizes: Sequence[int], max_bytes: int = MAX_BYTES_PER_REQUEST) -> int:
     total = 0
     for count, size in enumerate(sizes):
         total += size
-        if total > MAX_BYTES_PER_REQUEST:
+        if total > max_bytes:
             return max(count, 1)
     return len(sizes)
 

@@ -20,11 +20,13 @@ from yarl import URL
 
 from ._codec import encode_request
 from ._contract import NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS
-from ._errors import UNAVAILABLE, UNKNOWN, SchedError, error_from_json
+from ._errors import RESOURCE_EXHAUSTED, UNAVAILABLE, UNKNOWN, SchedError, error_from_json
 from ._io import io_thread
 from ._models import Json
 
 T = TypeVar("T")
+
+Parser = Callable[[bytes], Json]
 
 # The timeout of one attempt. A long poll adds its wait time.
 RESPONSE_SECONDS = 15.0
@@ -104,6 +106,7 @@ class Transport:
         wait: float = 0,
         always_retry: bool = False,
         may_retry: Callable[[], bool] = lambda: True,
+        parse: Parser = json.loads,
     ) -> Json:
         """Sends a request. Transient failures are retried on the next node until the timeout.
 
@@ -113,9 +116,10 @@ class Transport:
             wait: How long the cluster may hold the request, in seconds. It extends the timeout of an attempt.
             always_retry: Repeats the request after a lost response even if its route is not idempotent.
             may_retry: Is checked just before each retry.
+            parse: Decodes the body of a successful response.
         """
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
-        if self.orderings and method != "GET" and not path.startswith(("/v1/queues", "/v1/leases", "/v1/sessions")):
+        if self.orderings and method != "GET" and _may_create_queues(path):
             await self._declare_orderings(deadline)
         data = body if body is None or isinstance(body, bytes) else encode_request(body)
 
@@ -126,7 +130,7 @@ class Transport:
         while True:
             node, seconds = self._node, min(RESPONSE_SECONDS, deadline - time.monotonic())
             try:
-                response = self._read(node, method, path, data, headers)
+                response = self._read(node, method, path, data, headers, parse)
                 return await self._while_alive(node, response, seconds + wait)
             except SchedError as error:
                 if not error.transient:
@@ -179,13 +183,14 @@ class Transport:
             if queue["name"] not in response.get("missing_queues", ()):
                 self._ordering_due[queue["name"]] = now + ORDERING_SECONDS
 
-    async def _read(self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]) -> Json:
+    async def _read(
+        self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str], parse: Parser
+    ) -> Json:
         async with await self._open(node, method, path, data, headers) as response:
             try:
-                result: Json = json.loads(await response.read())
+                return parse(await response.read())
             except ValueError:
                 raise _unexpected_response(node, response.status) from None
-            return result
 
     async def _open(
         self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]
@@ -197,6 +202,9 @@ class Transport:
         if response.status == 200:
             return response
         async with response:
+            if response.status == 413 and b'"reason"' not in await response.read():
+                message = f"The request is too large for {node.url} (HTTP 413). Raise the proxy's size limit."
+                raise SchedError(message, "MESSAGE_TOO_LARGE", code=RESOURCE_EXHAUSTED)
             try:
                 error = error_from_json(json.loads(await response.read()))
             except (ValueError, KeyError, TypeError):
@@ -292,6 +300,10 @@ def _check_url(url: Any) -> str:
 def _unexpected_response(node: _Node, status: int) -> SchedError:
     message = f"{node.url} returned HTTP {status} without an API response. Is this a node's API URL?"
     return SchedError(message, code=UNAVAILABLE if status in _UNAVAILABLE_STATUSES else UNKNOWN)
+
+
+def _may_create_queues(path: str) -> bool:
+    return path.endswith("/children") or not path.startswith(("/v1/queues", "/v1/leases", "/v1/sessions"))
 
 
 def _is_idempotent(method: str, path: str) -> bool:

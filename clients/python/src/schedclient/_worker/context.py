@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
+import itertools
 import threading
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from datetime import datetime
 from enum import StrEnum
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar, overload
+from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from .. import _io
-from .._codec import UNTYPED, escape_surrogates, to_json, typed_result
+from .._codec import UNTYPED, escape_surrogates, typed_result
 from .._contract import MAX_PROGRESS_NOTE_CHARS
-from .._errors import JobCancelledError, ResultError, Suspended
-from .._models import Json, Progress, parse_time, read_saved_state
-from .._options import Duration, JobRef, job_ids
-from .._waits import AwaitedTarget, WaitOutcome, parse_parents, parse_wait_outcome
-from .steps import AsyncStep, Step, plan_steps
+from .._errors import JobCancelledError, ResultError
+from .._models import Json, Progress, parse_time
+from .._options import Duration, JobRef, PreparedJob
+from .._waits import AwaitedTarget, ChildOutcome, WaitOutcome, parse_dependencies
+from .children import MAX_CHILDREN, GroupRunner
+from .guard import CallGuard
+from .steps import StepRunner
 
 if TYPE_CHECKING:
     from .._definitions import Definition
@@ -60,11 +63,11 @@ class JobContext:
         self.scheduled_fire_time: datetime | None = parse_time(job.get("scheduled_fire_time_local"))
         """For a schedule run: its fire time, with the UTC offset of the schedule's time zone."""
         self.time_zone: str = job.get("time_zone", "")
-        self.saved_state: Any = read_saved_state(job)
-        """The value that an earlier attempt saved last, or None. This attempt's saves do not change it."""
         self.stop_reason: StopReason | None = None
         self._stopped = threading.Event()
         self._lease = lease
+        self._guard = CallGuard(lease)
+        self._steps = StepRunner(lease, self._guard)
         self._output = bytearray()
         self._progress: Progress | None = None
         self._job = job
@@ -106,115 +109,140 @@ class JobContext:
             self._lease.request_report()
 
     @overload
-    def parent_result(self) -> Any: ...
+    def predecessor_result(self) -> Any: ...
     @overload
-    def parent_result(self, parent: Definition[..., R, Any]) -> R: ...
-    def parent_result(self, parent: Definition[..., Any, Any] | None = None) -> Any:
-        """In an ``on_success`` continuation, returns the parent's result, with the type that its definition declares.
+    def predecessor_result(self, definition: Definition[..., R, Any]) -> R: ...
+    def predecessor_result(self, definition: Definition[..., Any, Any] | None = None) -> Any:
+        """In an ``on_success`` continuation, returns the result of the job that it follows, with its definition's type.
 
-        Raises ``ResultError`` if the job has no successful parent, or if the result is unusable.
+        Raises ``ResultError`` if the job has no successful predecessor, or if the result is unusable.
         """
         if self.headers.get("sched-parent-state") != "SUCCEEDED":
             raise ResultError(f"Job '{self.id}' is not the continuation of a successful job.")
         fields = {name.removeprefix("parent_"): value for name, value in self._job.items() if "parent_result" in name}
-        codec = UNTYPED if parent is None else parent._handler.codec.result
+        codec = UNTYPED if definition is None else definition._handler.codec.result
         return typed_result({"id": self.headers.get("sched-parent", ""), **fields}, codec)
 
-    def save(self, state: object, step: str = "") -> None:
-        """Saves a JSON value of up to 4 KiB for later attempts, and returns once it is durable.
-
-        ``step`` is a name for display, of up to 128 characters. Raises ``JobCancelledError`` if the handler should
-        stop, also when the worker is shutting down. Raises ``SchedError`` if the cluster rejects the save, as it does
-        for a job with a single attempt. See docs/develop/resumable-jobs.md.
-        """
-        _io.block_on(self._lease.save(_save_request(state, step)))
-
-    def suspend(
-        self,
-        state: object,
-        jobs: Sequence[JobRef] = (),
-        batches: Sequence[str] = (),
-        timeout: Duration | None = None,
-        step: str = "",
-    ) -> NoReturn:
-        """Saves like ``save``, and ends the handler by raising ``Suspended``. This uses no attempt.
-
-        The handler starts again when the 1 to 100 jobs and closed batches have finished, successfully or not, or after
-        the timeout (1 s to 30 days; default: 1 day). ``cancelled`` becomes true, and a coroutine that is still running
-        1 s later is cancelled.
-        """
-        _io.block_on(self._lease.suspend(_suspend_request(state, jobs, batches, timeout, step)))
-        raise Suspended
-
-    def wait_outcome(self) -> WaitOutcome:
-        """Fetches the outcomes and results of the last suspension. It has no targets if there was no suspension."""
-        return parse_wait_outcome(_io.block_on(self._lease.list_awaited()))
-
-    def parents(self) -> list[AwaitedTarget]:
+    def dependencies(self) -> list[AwaitedTarget]:
         """Fetches the outcomes and results of the jobs and then the batches in the option ``after``."""
-        return parse_parents(_io.block_on(self._lease.list_awaited()))
+        return parse_dependencies(_io.block_on(self._lease.read("awaited")))
 
-    def run_steps(self, steps: Mapping[str, Callable[[Step], object]]) -> None:
-        """Runs the named steps in order, and saves after each. It skips those that an earlier attempt has finished.
+    def step(self, name: str, function: Callable[[], R], type: Any = None) -> R:
+        """Runs the function and saves its value. If an earlier attempt has finished the step, returns that value.
 
-        Work since the last save runs again. The steps own the saved state, so do not also call ``save`` or ``suspend``.
-        A step that returns after the handler was asked to stop is not finished. A step that has saved a cursor or is
-        waiting continues first, even if a new build has inserted steps before it. Raises RuntimeError if the job was
-        saved in a step that is missing.
+        The handler runs from its start on every attempt, so put each side effect in a step. Steps run one at a time,
+        and each has its own name of up to 128 characters. Their names and values share 4 KiB. A mistake in this fails
+        the job permanently, even if the handler catches the ``Fail``. See docs/develop/resumable-jobs.md.
+
+        Args:
+            type: The value's type, such as a dataclass. Default: the function's return annotation. Without either, as
+                for a lambda, the value must be plain JSON. It passes through JSON the first time too.
+
+        Raises:
+            JobCancelledError: The handler should stop, also because the worker is shutting down.
         """
-        for start, end in plan_steps(self, steps):
-            Step(self, start)._run(steps[start["step"]])
-            self.save(end, end["step"])
+        self._guard.admit(name)
+        return cast(R, self._steps.run(name, function, type))
+
+    @property
+    def cursor(self) -> Any:
+        """The value that the running step saved last, or None. Outside a step, it fails the job permanently."""
+        return self._steps.cursor
+
+    def save_cursor(self, cursor: object) -> None:
+        """Saves a JSON value as the running step's ``cursor``, and returns once it is durable. Raises like ``step``."""
+        _io.block_on(self._steps.save_cursor(cursor))
+
+    def wait_for(
+        self, jobs: Sequence[JobRef] = (), batches: Sequence[str] = (), timeout: Duration | None = None
+    ) -> WaitOutcome:
+        """Inside a step, waits for 1 to 100 existing jobs and closed batches, without using a slot or an attempt.
+
+        It ends the handler by raising ``Suspended``. When the targets have finished, successfully or not, or after the
+        timeout (1 s to 30 days; default: 1 day), the step runs again, and the same call returns the outcome. If the
+        step then raises after a timeout or an unsuccessful target, its retry waits again. Other targets after the
+        resume, or a second wait without ``save_cursor`` in between, fail the job permanently.
+        """
+        return _io.block_on(self._steps.wait_for(jobs, batches, timeout))
+
+    def run_children(self, name: str, jobs: Iterable[PreparedJob[R]]) -> list[R]:
+        """Runs 0 to 10,000 prepared jobs as children, and returns their results in order.
+
+        Each child is created once. It inherits this job's queue, key, priority and headers, unless it sets them. The
+        call ends the handler by raising ``Suspended``, and the job waits without a slot, an attempt or a timeout. The
+        handler then runs again, and must pass the same types and payloads. The name follows the rules of ``step``. See
+        docs/develop/children.md.
+
+        Raises:
+            ChildFailed: All children have finished, but not all have succeeded.
+            SchedError: A child was rejected, for example for its unique key. The next attempt continues with it.
+            JobCancelledError: The handler should stop, also because the worker is shutting down.
+        """
+        return self._run_group(name, self._admit_group(name, jobs), with_outcomes=False)
+
+    def run_children_with_outcomes(self, name: str, jobs: Iterable[PreparedJob[R]]) -> list[ChildOutcome[R]]:
+        """Like ``run_children``, but returns each child's outcome instead of raising ``ChildFailed``."""
+        return self._run_group(name, self._admit_group(name, jobs), with_outcomes=True)
+
+    def _admit_group(self, name: str, jobs: Iterable[PreparedJob[Any]]) -> list[PreparedJob[Any]]:
+        children = list(itertools.islice(jobs, MAX_CHILDREN + 1))
+        self._guard.admit(name)
+        return children
+
+    def _run_group(self, name: str, jobs: list[PreparedJob[Any]], *, with_outcomes: bool) -> list[Any]:
+        with self._guard.running():
+            group = GroupRunner(self._lease, self._guard, name, jobs)
+            _io.block_on(group.run())
+        return group.outcomes if with_outcomes else group.results()
 
 
 class AsyncJobContext:
-    """The asynchronous form of the methods of ``JobContext`` that send requests."""
+    """The asynchronous form of the methods of ``JobContext`` that send requests.
+
+    A step, a group or a wait starts with its call, so one that is never awaited fails the job permanently.
+    """
 
     def __init__(self, job: JobContext) -> None:
         self._job = job
 
-    async def save(self, state: object, step: str = "") -> None:
-        """See ``JobContext.save``."""
-        await _io.run(self._job._lease.save(_save_request(state, step)))
+    async def dependencies(self) -> list[AwaitedTarget]:
+        """See ``JobContext.dependencies``."""
+        return parse_dependencies(await _io.run(self._job._lease.read("awaited")))
 
-    async def suspend(
-        self,
-        state: object,
-        jobs: Sequence[JobRef] = (),
-        batches: Sequence[str] = (),
-        timeout: Duration | None = None,
-        step: str = "",
-    ) -> NoReturn:
-        """See ``JobContext.suspend``."""
-        await _io.run(self._job._lease.suspend(_suspend_request(state, jobs, batches, timeout, step)))
-        raise Suspended
+    @overload
+    def step(self, name: str, function: Callable[[], Awaitable[R]], type: Any = None) -> Coroutine[Any, Any, R]: ...
+    @overload
+    def step(self, name: str, function: Callable[[], R], type: Any = None) -> Coroutine[Any, Any, R]: ...
+    def step(self, name: str, function: Callable[[], Any], type: Any = None) -> Coroutine[Any, Any, Any]:
+        """See ``JobContext.step``. The function runs on the event loop, and can return an awaitable."""
+        self._job._guard.admit(name)
+        return self._job._steps.run_async(name, function, type)
 
-    async def wait_outcome(self) -> WaitOutcome:
-        """See ``JobContext.wait_outcome``."""
-        return parse_wait_outcome(await _io.run(self._job._lease.list_awaited()))
+    async def save_cursor(self, cursor: object) -> None:
+        """See ``JobContext.save_cursor``."""
+        await _io.run(self._job._steps.save_cursor(cursor))
 
-    async def parents(self) -> list[AwaitedTarget]:
-        """See ``JobContext.parents``."""
-        return parse_parents(await _io.run(self._job._lease.list_awaited()))
+    def wait_for(
+        self, jobs: Sequence[JobRef] = (), batches: Sequence[str] = (), timeout: Duration | None = None
+    ) -> Coroutine[Any, Any, WaitOutcome]:
+        """See ``JobContext.wait_for``."""
+        return _io.run(self._job._steps.wait_for(jobs, batches, timeout))
 
-    async def run_steps(self, steps: Mapping[str, Callable[[AsyncStep], Awaitable[object]]]) -> None:
-        """See ``JobContext.run_steps``."""
-        for start, end in plan_steps(self._job, steps):
-            await AsyncStep(self._job, start)._run(steps[start["step"]])
-            await self.save(end, end["step"])
+    def run_children(self, name: str, jobs: Iterable[PreparedJob[R]]) -> Coroutine[Any, Any, list[R]]:
+        """See ``JobContext.run_children``."""
+        return self._run_group(name, self._job._admit_group(name, jobs), with_outcomes=False)
 
+    def run_children_with_outcomes(
+        self, name: str, jobs: Iterable[PreparedJob[R]]
+    ) -> Coroutine[Any, Any, list[ChildOutcome[R]]]:
+        """See ``JobContext.run_children_with_outcomes``."""
+        return self._run_group(name, self._job._admit_group(name, jobs), with_outcomes=True)
 
-def _save_request(state: object, step: str) -> Json:
-    return {"state": to_json(state), "step": step}
-
-
-def _suspend_request(
-    state: object, jobs: Sequence[JobRef], batches: Sequence[str], timeout: Duration | None, step: str
-) -> Json:
-    wait: Json = {"jobs": job_ids(jobs), "batches": batches}
-    if timeout is not None:
-        wait["timeout"] = timeout
-    return {**_save_request(state, step), "wait": wait}
+    async def _run_group(self, name: str, jobs: list[PreparedJob[Any]], *, with_outcomes: bool) -> list[Any]:
+        with self._job._guard.running():
+            group = GroupRunner(self._job._lease, self._job._guard, name, jobs)
+            await _io.run(group.run())
+        return group.outcomes if with_outcomes else group.results()
 
 
 RunMiddleware = Callable[[JobContext], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]

@@ -12,7 +12,7 @@ from typing import Any
 from .. import _tracing
 from .._codec import UNSTORED_RESULT, encode_request, escape_surrogates, read_payload, to_json
 from .._core import Handler
-from .._errors import Fail, RateLimited, Snooze
+from .._errors import ChildFailed, Fail, RateLimited, Snooze
 from .._models import Json
 from .context import CURRENT_JOB, RunMiddleware
 from .lease import Lease
@@ -22,6 +22,9 @@ from .threads import CURRENT_CALLS, ThreadCalls, ThreadPool
 
 # The cluster stores only a few KiB of a result or an error, so longer text need not be sent.
 MAX_TEXT_CHARS = 32_000
+
+# The causes of an exception may form a cycle.
+MAX_CAUSES = 16
 
 
 class Execution:
@@ -112,6 +115,8 @@ class Execution:
         return _tracing.run_span(self._lease.job, self._lease.context.queue)
 
     def _success(self, result: Any) -> Json:
+        if ending := self._lease.context._guard.close(has_returned=True):
+            return self._failure(ending)
         if result is None:
             return {"success": None}
         try:
@@ -122,9 +127,15 @@ class Execution:
 
     def _failure(self, error: BaseException) -> Json:
         """Never raises, because the slot would stay in use."""
+        error = self._lease.context._guard.close(has_returned=False) or error
         if self._lease.is_suspended:
             return {"suspended": True}  # It is never sent.
         try:
+            if failure := _find_child_failure(error):
+                _tracing.record_failure(error)
+                self._lease.uncaught_group = self._lease.failed_groups.get(failure.group)
+                return {"fail": _shorten(str(error) if error is failure else f"{error!r} was caused by: {failure}")}
+
             # A task group wraps the exceptions of its tasks.
             while isinstance(error, BaseExceptionGroup) and error.split((Fail, Snooze, RateLimited))[1] is None:
                 error = error.exceptions[0]
@@ -152,6 +163,16 @@ class Execution:
             return self._lease.interrupted(f"\n{text}")
         log.error("Job %s has failed.", context.id, exc_info=(type(error), error, frames))
         return {"retry": text}
+
+
+def _find_child_failure(error: BaseException | None, depth: int = 0) -> ChildFailed | None:
+    """Follows ``raise ... from`` and task groups, but not an exception that was only being handled."""
+    if isinstance(error, ChildFailed):
+        return error
+    if error is None or depth == MAX_CAUSES:
+        return None
+    causes = [error.__cause__, *(error.exceptions if isinstance(error, BaseExceptionGroup) else ())]
+    return next(filter(None, (_find_child_failure(cause, depth + 1) for cause in causes)), None)
 
 
 def _shorten(text: str) -> str:

@@ -1,15 +1,18 @@
-"""The requests for one leased job: heartbeats, output, saves and the ack. They run on the I/O thread."""
+"""The requests for one leased job: heartbeats, output, saves, children and the ack. They run on the I/O thread."""
 
 import asyncio
 import base64
 import contextlib
 import time
+from collections.abc import Callable
 from dataclasses import asdict
+from typing import NoReturn
 
 from .._codec import UNSTORED_RESULT
+from .._core import Core
 from .._errors import INVALID_ARGUMENT, JobCancelledError, SchedError, Suspended
 from .._models import Json, parse_seconds
-from .._transport import Transport, back_off
+from .._transport import back_off
 from .context import JobContext, StopReason
 from .settings import WorkerSettings, log
 
@@ -34,13 +37,14 @@ PROBE_SECONDS = 0.05
 class Lease:
     def __init__(
         self,
-        transport: Transport,
+        core: Core,
         settings: WorkerSettings,
         shutdown: asyncio.Event,
         job: Json,
         queue: str,
         requested_at: float,
     ) -> None:
+        self.core = core
         self.job = job
         self.name: str = job["lease"]
         self.context = JobContext(job, queue, self)
@@ -49,11 +53,14 @@ class Lease:
         """If set, no ack is sent, so the attempt ends with the session, as if the worker had been killed."""
         self.is_suspended = False
         """If set, a suspension has ended the lease, so no ack is sent."""
-        self._is_suspending = False
+        self.failed_groups: dict[str, Json] = {}
+        """The name, size and hash of each group that has raised ``ChildFailed``."""
+        self.uncaught_group: Json | None = None
+        self._may_be_suspended = False
         self._save_number = int(job.get("save_number", 0))
-        self._save_lock = asyncio.Lock()
+        self._change_lock = asyncio.Lock()
         self._shutdown = shutdown
-        self._transport = transport
+        self._transport = core.transport
         self._settings = settings
         self._loop = asyncio.get_running_loop()
         self._path = f"/v1/leases/{self.name}"
@@ -82,7 +89,12 @@ class Lease:
             if reason is StopReason.SUSPENDED:
                 self._loop.call_later(UNWIND_SECONDS, self.stop_requested.set)
             else:
-                self.stop_requested.set()
+                self._loop.call_soon_threadsafe(self.stop_requested.set)
+
+    def stop_if_shutting_down(self) -> None:
+        """It can be called from any thread."""
+        if self._shutdown.is_set():
+            self.stop(StopReason.WORKER_STOPPING)
 
     def interrupted(self, detail: str) -> Json:
         """Returns the ack for a handler that was asked to stop and did not succeed."""
@@ -112,7 +124,7 @@ class Lease:
             )
         except SchedError as error:
             # A suspension ends the lease, and its response may arrive after this one.
-            if self.is_suspended or (self._is_suspending and error.reason in LOST_REASONS):
+            if self.is_suspended or (self._may_be_suspended and error.reason in LOST_REASONS):
                 return
 
             # A failure proves nothing if a handler's C code delayed this thread, because the keep-alives continue.
@@ -127,27 +139,19 @@ class Lease:
         self._stop_if_cancelling(response)
 
     async def save(self, request: Json) -> None:
-        """Saves the state. A stopping worker uses the opportunity to release the job, which loses no work."""
-        async with self._save_lock:
-            await self._send_save(request)
-        if self._shutdown.is_set():
-            self.stop(StopReason.WORKER_STOPPING)
-        self.context.raise_if_cancelled()
+        """Raises ``Suspended`` if the job has to wait for capacity."""
+        await self._change("state", self._numbered(request), lambda response: "waits_for_capacity" in response)
 
-    async def suspend(self, request: Json) -> None:
-        async with self._save_lock:
-            await self._send_output()
-            self._is_suspending = True
-            try:
-                await self._send_save(request)
-            finally:
-                self._is_suspending = False
-            self.is_suspended = True
-        self.context.raise_if_cancelled()
-        self.stop(StopReason.SUSPENDED)
+    async def suspend(self, request: Json) -> NoReturn:
+        await self._change("state", self._numbered(request), lambda _: True)
+        raise Suspended
 
-    async def list_awaited(self) -> Json:
-        return await self._call_for_handler("GET", "awaited")
+    async def run_children(self, body: bytes) -> Json:
+        """Raises ``Suspended`` if the job has to wait for its children or for capacity."""
+        return await self._change("children", body, lambda response: response.get("state") == "CHILDREN_SUSPENDED")
+
+    async def read(self, resource: str) -> Json:
+        return await self._call_for_handler("GET", resource)
 
     async def acknowledge(self, ack: Json, stopping: asyncio.Event) -> None:
         """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
@@ -158,6 +162,7 @@ class Lease:
         is_replaced = False
         while True:
             try:
+                await self._report_uncaught_group()
                 await self._transport.call("POST", self._path, ack, timeout=RETRY_SECONDS)
                 return
             except SchedError as error:
@@ -184,12 +189,38 @@ class Lease:
             is_timeout = self._deadline is not None and time.monotonic() > self._deadline - 0.5
             self.stop(StopReason.RUN_TIMEOUT if is_timeout else StopReason.CANCELLED)
 
-    async def _send_save(self, request: Json) -> None:
+    def _numbered(self, request: Json) -> Json:
         self._save_number += 1
-        body = {**request, "number": self._save_number}
-        self._stop_if_cancelling(await self._call_for_handler("POST", "state", body))
+        return {**request, "number": self._save_number}
 
-    async def _call_for_handler(self, method: str, resource: str, body: Json | None = None) -> Json:
+    async def _change(self, resource: str, body: Json | bytes, ends_lease: Callable[[Json], bool]) -> Json:
+        """Sends the requests that can end the lease, one at a time and in order."""
+        async with self._change_lock:
+            await self._send_output()
+            self._may_be_suspended = True
+            try:
+                response = await self._call_for_handler("POST", resource, body)
+            finally:
+                self._may_be_suspended = False
+            self._stop_if_cancelling(response)
+            if ends_lease(response):
+                self.is_suspended = True
+                self.stop(StopReason.SUSPENDED)
+                raise Suspended
+            return response
+
+    async def _report_uncaught_group(self) -> None:
+        """The report makes a requeue of the job requeue the dead children. The job fails even if it is rejected."""
+        if self.uncaught_group is not None:
+            body = self.uncaught_group | {"uncaught": True}
+            try:
+                await self._transport.call("POST", f"{self._path}/children", body, timeout=RETRY_SECONDS)
+            except SchedError as error:
+                if error.transient:
+                    raise
+            self.uncaught_group = None
+
+    async def _call_for_handler(self, method: str, resource: str, body: Json | bytes | None = None) -> Json:
         """Sends a request at least once, and retries it until the handler should stop."""
         if self.is_suspended:
             raise Suspended

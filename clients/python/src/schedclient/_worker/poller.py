@@ -1,6 +1,7 @@
 """Polls one queue, and supervises its jobs from lease to ack. It runs on the I/O thread."""
 
 import asyncio
+import json
 import os
 import platform
 import time
@@ -16,6 +17,7 @@ from .context import JobContext, StopReason
 from .host import HandlerHost
 from .lease import Lease, may_have_expired
 from .settings import log
+from .step_state import keep_state_text
 
 
 class QueuePoller:
@@ -81,8 +83,9 @@ class QueuePoller:
                     if may_have_expired(job, requested_at):
                         has_skipped_jobs = True  # The next poll redelivers the job if its lease is still held.
                     elif job["lease"] not in self._leases:
-                        transport, host = self._core.transport, self._host
-                        lease = Lease(transport, host.settings, host.shutdown, job, self.queue, requested_at)
+                        lease = Lease(
+                            self._core, self._host.settings, self._host.shutdown, job, self.queue, requested_at
+                        )
                         self._leases[lease.name] = lease
                         jobs.create_task(self._supervise(lease))
                 if response.get("stop"):
@@ -114,7 +117,7 @@ class QueuePoller:
 
         # A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
         return await self._core.transport.call(
-            "POST", self._path, request, timeout=10, wait=settings.POLL_SECONDS, always_retry=True
+            "POST", self._path, request, timeout=10, wait=settings.POLL_SECONDS, always_retry=True, parse=_parse_poll
         )
 
     async def _supervise(self, lease: Lease) -> None:
@@ -150,3 +153,9 @@ class QueuePoller:
                 await lease.heartbeat()
                 await back_off(0)
         return lease.interrupted("It had not started.")
+
+
+def _parse_poll(body: bytes) -> Json:
+    response: Json = json.loads(body)
+    keep_state_text(response.get("jobs", []), body.decode())
+    return response

@@ -1,181 +1,277 @@
-"""Named steps with a cursor, on top of saved state. All clients use the same JSON object as the state."""
+"""Runs the steps of one attempt.
+
+Values are converted in the handler's thread. The coroutines send requests, and run on the I/O thread.
+"""
 
 from __future__ import annotations
 
+import contextlib
 import inspect
-from collections.abc import Awaitable, Callable, Collection, Iterator, Sequence
-from contextlib import contextmanager, suppress
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+import json
+from collections.abc import Callable, Coroutine, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import TYPE_CHECKING, Any, NoReturn
 
+from .. import _io
+from .._codec import ValueCodec, return_annotation, to_exact_json
+from .._errors import SchedError
 from .._models import Json
-from .._options import job_ids
+from .._options import Duration, JobRef, job_ids
+from .._waits import WaitOutcome, parse_wait_outcome
+from .guard import CallGuard
+from .settings import log
+from .step_state import MAX_STATE_BYTES, StepRecord, decode_state, encode_state
 
 if TYPE_CHECKING:
-    from .._options import Duration, JobRef
-    from .._waits import WaitOutcome
-    from .context import JobContext
+    from .lease import Lease
+
+# No marker of a lost value is longer.
+LARGEST_MARKER = StepRecord("lost", "9" * 10)
 
 
-class _Step:
-    def __init__(self, job: JobContext, state: Json) -> None:
-        self.name: str = state["step"]
-        self.cursor: Any = state.get("cursor")
-        """The value that this step saved last, or None."""
-        self._job = job
-        self._done: list[str] = state["done"]
-        self._is_waiting: bool = state.get("waiting", False)
-        self._has_waited = False
-        self._is_closed = False
+@dataclass
+class _RunningStep:
+    name: str
+    is_in_wait: bool = False
+    outcome: WaitOutcome | None = None
+    """What a wait has returned since the last save."""
 
-        # The outcome that a wait has returned since the last save.
-        self._outcome: WaitOutcome | None = None
 
-    def _state(self, cursor: object, *, waiting: bool) -> Json:
-        return {"done": self._done, "step": self.name, "cursor": cursor, "waiting": waiting}
+class StepRunner:
+    """``run`` and ``run_async`` take a step that the guard has admitted."""
 
-    def _check_open(self) -> None:
-        if self._is_closed:
-            raise RuntimeError(f"Step '{self.name}' has already returned. Finish its saves and waits before that.")
+    def __init__(self, lease: Lease, guard: CallGuard) -> None:
+        self._lease = lease
+        self._guard = guard
+        self._step: _RunningStep | None = None
+        self._reached: set[str] = set()
+        self._has_state = False
+        self._has_warned = False
 
-    @contextmanager
-    def _saving(self, cursor: object) -> Iterator[Json]:
-        self._check_open()
-        ends_wait = self._outcome is not None
-        yield self._state(cursor, waiting=self._is_waiting and not ends_wait)
-        self.cursor = cursor
-        if ends_wait:
-            self._outcome, self._is_waiting, self._has_waited = None, False, False
+    @cached_property
+    def _records(self) -> dict[str, StepRecord]:
+        records = decode_state(self._lease.job)
+        self._has_state = records is not None
+        return records or {}
 
-    @contextmanager
-    def _waiting(self) -> Iterator[None]:
-        self._check_open()
-        if self._has_waited:
-            raise RuntimeError(
-                f"Step '{self.name}' waits twice. Pass all targets to one call, or save a cursor between the waits."
-            )
-        self._has_waited = True
+    def run(self, name: str, function: Callable[[], Any], annotation: Any) -> Any:
+        with self._guard.running():
+            codec = self._codec_of(name, function, annotation)
+            if self._must_run(name):
+                if not self._has_state:
+                    _io.block_on(self._save_empty_state())
+                step = _RunningStep(name)
+                try:
+                    with self._inside(step):
+                        value = function()
+                except Exception:
+                    _io.block_on(self._discard_wait(step))
+                    raise
+                _io.block_on(self._finish(step, value, codec))
+            return self._stored_value(name, codec)
+
+    async def run_async(self, name: str, function: Callable[[], Any], annotation: Any) -> Any:
+        with self._guard.running():
+            codec = self._codec_of(name, function, annotation)
+            if self._must_run(name):
+                if not self._has_state:
+                    await _io.run(self._save_empty_state())
+                step = _RunningStep(name)
+                try:
+                    with self._inside(step):
+                        if inspect.isawaitable(value := function()):
+                            value = await value
+                except Exception:
+                    await _io.run(self._discard_wait(step))
+                    raise
+                await _io.run(self._finish(step, value, codec))
+            return self._stored_value(name, codec)
+
+    @property
+    def cursor(self) -> Any:
+        return json.loads(self._record_of(self._running_step("cursor")).data or "null")
+
+    def save_cursor(self, cursor: object) -> Coroutine[Any, Any, None]:
+        step = self._running_step("save_cursor()")
         try:
-            yield
-        except BaseException:
-            self._has_waited = False
-            raise
-
-    def _consume(self, outcome: WaitOutcome, jobs: Sequence[str], batches: Sequence[str]) -> WaitOutcome | None:
-        """Returns the outcome in the order of the targets, or None if it belongs to a wait for other targets."""
-        self._check_open()
-        found = {(each.job, each.batch): each for each in outcome.targets}
-        names = [batches] if isinstance(batches, str) else batches
-        wanted = [(job, "") for job in jobs] + [("", name) for name in names]
-        if wanted and set(wanted) == set(found):
-            self._outcome = replace(outcome, targets=[found[key] for key in wanted])
-        return self._outcome
-
-    def _must_wait_again(self) -> bool:
-        """An outcome never changes, so every retry of a failed step would fail in the same way."""
-        if self._outcome is None or self._job.cancelled:
-            return False
-        return self._outcome.timed_out or any(each.status != "SUCCEEDED" for each in self._outcome.targets)
-
-
-class Step(_Step):
-    """The running step of ``JobContext.run_steps``.
-
-    Its methods raise the same errors as ``JobContext.save``, and RuntimeError after the step has returned.
-    """
-
-    def save(self, cursor: object) -> None:
-        """Saves a JSON value, which later attempts receive as this step's ``cursor``."""
-        with self._saving(cursor) as state:
-            self._job.save(state, self.name)
+            data = to_exact_json(cursor)
+        except (TypeError, ValueError, RecursionError) as error:
+            self._guard.fail(f"The cursor of step '{step.name}' cannot be stored. Save plain JSON. {error}")
+        old = self._record_of(step)
+        record = StepRecord("waiting" if old.status == "waiting" and step.outcome is None else "started", data)
+        if (size := self._size_with(step.name, record)) > MAX_STATE_BYTES:
+            self._guard.fail(
+                f"The cursor of step '{step.name}' does not fit: the saved state would have {size:,} bytes, but the "
+                f"limit is {MAX_STATE_BYTES:,}. Save a position, such as an ID, instead of the data."
+            )
+        return self._save_cursor(step, record, is_progress=data != old.data)
 
     def wait_for(
-        self, jobs: Sequence[JobRef] = (), batches: Sequence[str] = (), timeout: Duration | None = None
-    ) -> WaitOutcome:
-        """Suspends like ``JobContext.suspend``. The step then runs again, and the same call returns the outcome.
+        self, jobs: Sequence[JobRef], batches: Sequence[str], timeout: Duration | None
+    ) -> Coroutine[Any, Any, WaitOutcome]:
+        step = self._running_step("wait_for()")
+        self._guard.check()
+        if step.is_in_wait or step.outcome is not None:
+            self._guard.fail(
+                f"Step '{step.name}' waits twice. Pass all targets to one call, or give each wait its own step."
+            )
+        wait: Json = {"jobs": job_ids(jobs), "batches": [batches] if isinstance(batches, str) else list(batches)}
+        if timeout is not None:
+            wait["timeout"] = timeout
+        step.is_in_wait = True
+        return self._wait(step, wait)
 
-        Raises RuntimeError for a second wait without a save in between. The cursor must make the step skip its earlier
-        waits. If the step raises after a timeout or an unsuccessful target, its retry waits again.
-        """
-        ids = job_ids(jobs)
-        with self._waiting():
-            if self._is_waiting and (outcome := self._consume(self._job.wait_outcome(), ids, batches)):
-                return outcome
-            return self._job.suspend(self._state(self.cursor, waiting=True), ids, batches, timeout, self.name)
-
-    def _run(self, function: Callable[[Step], object]) -> None:
+    def _codec_of(self, name: str, function: Callable[[], Any], annotation: Any) -> ValueCodec:
+        if not callable(function):
+            self._guard.fail(f"Step '{name}' needs a function, not {function!r}. Pass the function without calling it.")
         try:
-            if inspect.iscoroutine(result := function(self)):
-                result.close()
-                raise TypeError(f"Step '{self.name}' is a coroutine. Use 'await job.aio.run_steps(...)'.")
-        except Exception:
-            self._is_closed = True
-            if self._must_wait_again():
-                with suppress(Exception):
-                    self._job.save(self._state(self.cursor, waiting=False), self.name)
-            raise
+            annotation = return_annotation(function) if annotation is None else annotation
+            return ValueCodec(f"The value of step '{name}'", annotation)
+        except TypeError as error:
+            self._guard.fail(f"Step '{name}' cannot run. {error}")
+
+    def _must_run(self, name: str) -> bool:
+        self._reached.add(name)
+        record = self._records.get(name)
+        if record is not None and record.status == "done":
+            return False
+        if record is not None and record.status == "lost":
+            self._fail_for_lost_value(name, record)
+        if self._size_with(name, LARGEST_MARKER) > MAX_STATE_BYTES:
+            self._guard.fail(
+                f"Step '{name}' cannot run, because {len(self._records)} steps have filled the saved state of "
+                f"{MAX_STATE_BYTES:,} bytes. Return smaller values, or replace a loop of steps by a cursor or children."
+            )
+        skipped = [each for each in self._records if each not in self._reached]
+        if record is None and skipped and not self._has_warned:
+            self._has_warned = True
+            message = "Job %s runs the new step '%s' before its stored steps %s. A renamed step repeats its work."
+            log.warning(message, self._lease.context.id, name, skipped)
+        return True
+
+    @contextlib.contextmanager
+    def _inside(self, step: _RunningStep) -> Iterator[None]:
+        self._step = step
+        try:
+            yield
         finally:
-            self._is_closed = True
+            self._step = None
+
+    def _running_step(self, member: str) -> _RunningStep:
+        if (step := self._step) is None:
+            self._guard.fail(f"{member} is available only inside a step. Use it in the function of job.step().")
+        return step
+
+    def _finish(self, step: _RunningStep, value: Any, codec: ValueCodec) -> Coroutine[Any, Any, None]:
+        if inspect.iscoroutine(value):
+            value.close()
+            self._guard.fail(f"Step '{step.name}' returned a coroutine. Use 'await job.aio.step(...)', and await it.")
 
         # A step that was asked to stop may have returned early.
-        self._job.raise_if_cancelled()
-
-
-class AsyncStep(_Step):
-    """The asynchronous form of ``Step``."""
-
-    async def save(self, cursor: object) -> None:
-        """See ``Step.save``."""
-        with self._saving(cursor) as state:
-            await self._job.aio.save(state, self.name)
-
-    async def wait_for(
-        self, jobs: Sequence[JobRef] = (), batches: Sequence[str] = (), timeout: Duration | None = None
-    ) -> WaitOutcome:
-        """See ``Step.wait_for``."""
-        ids = job_ids(jobs)
-        with self._waiting():
-            if self._is_waiting and (outcome := self._consume(await self._job.aio.wait_outcome(), ids, batches)):
-                return outcome
-            return await self._job.aio.suspend(self._state(self.cursor, waiting=True), ids, batches, timeout, self.name)
-
-    async def _run(self, function: Callable[[AsyncStep], Awaitable[object]]) -> None:
+        self._guard.check()
+        if step.is_in_wait:
+            self._guard.fail(f"Step '{step.name}' returned before its wait had ended. Await wait_for().")
+        if isinstance(value, WaitOutcome):
+            self._guard.fail(f"Step '{step.name}' returned a WaitOutcome. Return what you need, such as a result.")
         try:
-            await function(self)
-        except Exception:
-            self._is_closed = True
-            if self._must_wait_again():
-                with suppress(Exception):
-                    await self._job.aio.save(self._state(self.cursor, waiting=False), self.name)
-            raise
+            data = codec.dump_exactly(value)
+        except Exception as error:
+            return self._lose_value(step.name, StepRecord("lost"), error)
+        record = StepRecord("done", data)
+        if self._size_with(step.name, record) > MAX_STATE_BYTES:
+            return self._lose_value(step.name, StepRecord("lost", f"{len((data or '').encode())}"))
+        return self._save({step.name: record}, step.name)
+
+    def _stored_value(self, name: str, codec: ValueCodec) -> Any:
+        self._guard.check()
+        value = codec.load(json.loads(self._records[name].data or "null"))
+        self._guard.finish(name)
+        return value
+
+    def _record_of(self, step: _RunningStep) -> StepRecord:
+        return self._records.get(step.name, StepRecord("started"))
+
+    def _size_with(self, name: str, record: StepRecord) -> int:
+        return len(encode_state(self._records | {name: record}).encode())
+
+    async def _lose_value(self, name: str, record: StepRecord, error: Exception | None = None) -> None:
+        await self._save({name: record}, name, may_release=False)
+        self._fail_for_lost_value(name, record, error)
+
+    def _fail_for_lost_value(self, name: str, record: StepRecord, error: Exception | None = None) -> NoReturn:
+        if record.data is None:
+            problem = "cannot be serialized. Return plain JSON, annotate the function's result, or pass its type"
+        else:
+            problem = (
+                f"of {record.data} bytes does not fit: all steps share {MAX_STATE_BYTES:,} bytes. Store the data "
+                "elsewhere, and return a reference to it"
+            )
+        fix = f"Then run `schedctl job requeue {self._lease.context.id} --start-over`, which repeats all steps."
+        self._guard.fail(f"Step '{name}' has run, but its value {problem}. {fix} {error or ''}".rstrip())
+
+    async def _save_empty_state(self) -> None:
+        """A job that cannot save, or must wait for capacity, finds out before its first step has had any effect."""
+        await self._save({}, "", without_progress=True)
+        self._has_state = True
+
+    async def _save_cursor(self, step: _RunningStep, record: StepRecord, *, is_progress: bool) -> None:
+        # A save that starts after its step has returned must not replace the step's value.
+        if self._step is not step:
+            self._guard.fail(f"Step '{step.name}' returned before it had saved its cursor. Await save_cursor().")
+        outcome = step.outcome
+        await self._save({step.name: record}, step.name, without_progress=not is_progress)
+        if outcome is not None:
+            step.outcome = None
+
+    async def _wait(self, step: _RunningStep, wait: Json) -> WaitOutcome:
+        try:
+            if self._record_of(step).status == "waiting":
+                step.outcome = self._match(step, parse_wait_outcome(await self._lease.read("awaited")), wait)
+                return step.outcome
+
+            # The cluster keeps only the last suspension, so any other waiting step has to wait again.
+            waiting = {name: each for name, each in self._records.items() if each.status == "waiting"}
+            changes = {name: StepRecord("started", each.data) for name, each in waiting.items()}
+            changes[step.name] = StepRecord("waiting", self._record_of(step).data)
+            if self._step is not step:
+                self._guard.fail(f"Step '{step.name}' returned before its wait had ended. Await wait_for().")
+            self._guard.check()
+            state = encode_state(self._records | changes)
+            await self._lease.suspend({"state": state, "step": step.name, "wait": wait})
         finally:
-            self._is_closed = True
-        self._job.raise_if_cancelled()
+            step.is_in_wait = False
 
+    def _match(self, step: _RunningStep, outcome: WaitOutcome, wait: Json) -> WaitOutcome:
+        """Returns the outcome in the order of the targets."""
+        found = {(each.job, each.batch): each for each in outcome.targets}
+        wanted = [(job, "") for job in wait["jobs"]] + [("", name) for name in wait["batches"]]
+        if set(wanted) != set(found):
+            self._guard.fail(
+                f"Step '{step.name}' waits for other targets than before its suspension. It runs again from its start, "
+                "so it must not submit the jobs that it waits for. Use run_children(), or submit in an earlier step."
+            )
+        return replace(outcome, targets=[found[key] for key in wanted])
 
-def plan_steps(job: JobContext, names: Collection[str]) -> Iterator[tuple[Json, Json]]:
-    """For each unfinished step, yields the state in which it starts and the state to save after it."""
-    if not all(isinstance(name, str) and name for name in names):
-        raise ValueError(f"The steps are {list(names)}, but each name must be a non-empty string.")
-    saved = _read_state(job, names)
-    done = saved["done"]
-    resumed = saved["step"] if saved.get("cursor") is not None or saved.get("waiting") is True else ""
-    pending = sorted((name for name in names if name not in done), key=lambda name: name != resumed)
-    for index, name in enumerate(pending):
-        start: Json = {"done": done, "step": name}
-        if name == resumed:
-            start |= {"cursor": saved.get("cursor"), "waiting": saved.get("waiting") is True}
-        done = [*done, name]
-        yield start, {"done": done, "step": pending[index + 1] if index + 1 < len(pending) else ""}
+    async def _discard_wait(self, step: _RunningStep) -> None:
+        """An outcome never changes, so every retry of the failed step would fail in the same way."""
+        if (outcome := step.outcome) is None or self._lease.context.cancelled:
+            return
+        if outcome.timed_out or any(each.status != "SUCCEEDED" for each in outcome.targets):
+            record = StepRecord("started", self._record_of(step).data)
+            with contextlib.suppress(Exception):
+                await self._save({step.name: record}, step.name, without_progress=True, may_release=False)
 
-
-def _read_state(job: JobContext, names: Collection[str]) -> Json:
-    fix = f"Deploy a build that has it, or run `schedctl job requeue {job.id} --start-over`."
-    match job.saved_state:
-        case None:
-            return {"done": [], "step": ""}
-        case {"done": list(), "step": str(step)}:
-            if step and step not in names:
-                raise RuntimeError(f"The job was saved in step '{step}', which this handler does not have. {fix}")
-            return dict(job.saved_state)
-    raise RuntimeError(f"The job's state was saved by code without steps, which this handler does not have. {fix}")
+    async def _save(
+        self, changes: dict[str, StepRecord], step: str, *, without_progress: bool = False, may_release: bool = True
+    ) -> None:
+        request = {"state": encode_state(self._records | changes), "step": step, "without_progress": without_progress}
+        try:
+            await self._lease.save(request)
+        except SchedError as error:
+            if error.reason == "INVALID_STATE":
+                self._guard.fail(f"The job cannot have steps. {error}")
+            self._guard.end(error)
+        self._records = self._records | changes
+        if may_release:
+            self._guard.check_at_safe_point()

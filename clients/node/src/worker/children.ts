@@ -1,0 +1,134 @@
+import { createHash } from "node:crypto";
+import { MAX_JOBS_PER_REQUEST } from "../contract.js";
+import { ChildFailed, hasReason, messageOf } from "../errors.js";
+import { decodeResult } from "../json.js";
+import { type ChildOutcome, waitTargetOf } from "../waits.js";
+import type { WireChildrenResponse, WireChildSpec, WireGroupIdentity, WireTarget } from "../wire.js";
+import type { CallGuard } from "./guard.js";
+import type { LeaseRequests } from "./lease-requests.js";
+
+const MAX_CHILDREN = 10_000;
+const MAX_LISTED_FAILURES = 10;
+
+// With its other fields, a request stays within 512 KiB, which proxies commonly accept.
+const MAX_PAGE_BYTES = 511 << 10;
+
+const PERMANENT = ["CHILDREN_CHANGED", "FAMILY_TOO_LARGE", "DEPENDENCY_CYCLE", "INVALID_FIELD", "INVALID_STATE"];
+
+/** Submits one group of children that the guard has admitted, and reads their outcomes. */
+export class GroupRunner {
+  readonly #lease: LeaseRequests;
+  readonly #guard: CallGuard;
+  readonly #identity: WireGroupIdentity;
+  readonly #jobs: string[];
+  readonly #outcomes: ChildOutcome[] = [];
+  #pageBytes = MAX_PAGE_BYTES;
+
+  constructor(lease: LeaseRequests, guard: CallGuard, name: string, specs: WireChildSpec[]) {
+    if (specs.length > MAX_CHILDREN) {
+      guard.fail(`The group '${name}' has over ${MAX_CHILDREN} children. Use a batch, or several groups.`);
+    }
+
+    this.#lease = lease;
+    this.#guard = guard;
+    this.#identity = { name, count: specs.length, hash_base64: hashOf(specs) };
+    this.#jobs = specs.map((spec) => JSON.stringify(spec));
+  }
+
+  /** Returns the outcomes if the group has finished. Otherwise it submits the missing children, and suspends. */
+  async outcomes(): Promise<ChildOutcome[]> {
+    const { name, count } = this.#identity;
+    await this.#submit().catch((error) => {
+      if (!hasReason(error, ...PERMANENT)) throw error;
+      this.#guard.fail(`The group '${name}' was rejected with ${error.reason}. ${error.message}`);
+    });
+    while (this.#outcomes.length < count) {
+      this.#guard.check();
+      const query = new URLSearchParams({ name, first_index: `${this.#outcomes.length}` });
+      const { outcomes } = await this.#lease.read<{ outcomes: WireTarget[] }>(`children?${query}`);
+      for (const child of outcomes) this.#outcomes.push(this.#outcomeOf(child, this.#outcomes.length));
+    }
+
+    this.#guard.finish(name);
+    return [...this.#outcomes];
+  }
+
+  async results(): Promise<unknown[]> {
+    const outcomes = await this.outcomes();
+    if (outcomes.some(({ succeeded }) => !succeeded)) throw this.#failure();
+    return outcomes.map((outcome) => outcome.result());
+  }
+
+  async #submit(): Promise<void> {
+    let response = await this.#send({}, []);
+    let [validated, quotaBytes] = [0, 0];
+    while (response.state !== "CHILDREN_FINISHED") {
+      const start = response.next_index ?? 0;
+      let page = this.#pageAt(start);
+      try {
+        // All children of a new group are validated before the first is created.
+        if (response.state === "CHILDREN_NEW" && Math.max(page.length, validated) < this.#jobs.length) {
+          page = this.#pageAt(validated);
+          const checked = await this.#send({ first_index: validated, validate_only: true }, page);
+          validated += page.length;
+          quotaBytes += Number(checked.quota_bytes ?? 0);
+        } else {
+          response = await this.#send({ first_index: start, quota_bytes: quotaBytes }, page);
+        }
+      } catch (error) {
+        if (!hasReason(error, "MESSAGE_TOO_LARGE") || page.length <= 1) throw error;
+        this.#pageBytes = Buffer.byteLength(page.join()) >> 1;
+      }
+    }
+  }
+
+  #pageAt(start: number): string[] {
+    const jobs = this.#jobs.slice(start, start + MAX_JOBS_PER_REQUEST);
+    let bytes = 0;
+    const end = jobs.findIndex((job, index) => {
+      bytes += Buffer.byteLength(job) + 1;
+      return index > 0 && bytes > this.#pageBytes;
+    });
+    return end < 0 ? jobs : jobs.slice(0, end);
+  }
+
+  async #send(fields: object, jobs: string[]): Promise<WireChildrenResponse> {
+    this.#guard.checkAtSafePoint();
+    const head = JSON.stringify({ ...this.#identity, ...fields }).slice(0, -1);
+    return this.#lease.runChildren(`${head},"jobs":[${jobs.join()}]}`);
+  }
+
+  #outcomeOf(child: WireTarget, index: number): ChildOutcome {
+    const { job: id = "", status } = waitTargetOf(child);
+    const succeeded = status === "SUCCEEDED";
+    const result = () => {
+      if (!succeeded) throw this.#failure();
+      try {
+        return decodeResult({ ...child, id });
+      } catch (error) {
+        this.#guard.fail(`Child ${index} of group '${this.#identity.name}' has no usable result. ${messageOf(error)}`);
+      }
+    };
+    return { id, index, status, succeeded, error: child.error, result };
+  }
+
+  #failure(): ChildFailed {
+    const { name, count } = this.#identity;
+    const failures = this.#outcomes.filter(({ succeeded }) => !succeeded);
+    this.#lease.failedGroups.set(name, this.#identity);
+    return new ChildFailed(name, count, failures.length, failures.slice(0, MAX_LISTED_FAILURES));
+  }
+}
+
+function hashOf(specs: WireChildSpec[]): string {
+  const hash = createHash("sha256");
+  const length = Buffer.alloc(4);
+  for (const { type, payload = "", payload_base64: base64 } of specs) {
+    for (const part of [Buffer.from(type), base64 ? Buffer.from(base64, "base64") : Buffer.from(payload)]) {
+      length.writeUInt32BE(part.length);
+      hash.update(length).update(part);
+    }
+  }
+
+  return hash.digest("base64");
+}

@@ -1,0 +1,141 @@
+// The rules that steps and groups of children share. See docs/reference/state-machine.md#steps.
+import { inspect } from "node:util";
+import { Fail } from "../errors.js";
+import type { LeaseRequests } from "./lease-requests.js";
+
+const MAX_NAME_CHARS = 128;
+
+/** A promise that reports when it is awaited, and whose rejection never ends the process. */
+class ObservedPromise<T> extends Promise<T> {
+  static override readonly [Symbol.species] = Promise;
+  #onAwait: (() => void) | undefined;
+
+  static of<T>(result: Promise<T>, onAwait: () => void): Promise<T> {
+    const promise = new ObservedPromise<T>((resolve) => resolve(result));
+    promise.catch(() => {});
+    promise.#onAwait = onAwait;
+    return promise;
+  }
+
+  // biome-ignore lint/suspicious/noThenProperty: `await` calls this method on a subclass of Promise.
+  override then<Value = T, Fallback = never>(
+    onValue?: ((value: T) => Value | PromiseLike<Value>) | null,
+    onError?: ((error: unknown) => Fallback | PromiseLike<Fallback>) | null,
+  ): Promise<Value | Fallback> {
+    this.#onAwait?.();
+    return super.then(onValue, onError);
+  }
+}
+
+/**
+ * Admits one step or group of an attempt at a time, and records the error that has ended the attempt: a permanent
+ * mistake, a suspension, a stop or a rejected save. Catching that error changes nothing.
+ */
+export class CallGuard {
+  readonly #lease: LeaseRequests;
+  readonly #names = new Set<string>();
+  readonly #unawaited = new Set<{ name: string }>();
+  #running: string | undefined;
+  #thrown: string | undefined;
+  #ending: { error: unknown } | undefined;
+  #isClosed = false;
+
+  constructor(lease: LeaseRequests) {
+    this.#lease = lease;
+  }
+
+  /** Runs the handler. If an error has ended the attempt, it replaces the handler's outcome. */
+  async supervise<T>(handler: () => Promise<T>): Promise<T> {
+    try {
+      const result = await handler();
+      const name = this.#running ?? [...this.#unawaited][0]?.name;
+      if (name !== undefined) this.fail(`The handler returned without awaiting '${name}'. Await each step and call.`);
+      if (this.#ending) throw this.#ending.error;
+      return result;
+    } catch (error) {
+      throw this.#ending ? this.#ending.error : error;
+    } finally {
+      this.#isClosed = true;
+    }
+  }
+
+  /** Runs a step or group. Unless it calls `finish`, only the same name may be tried again. */
+  run<T>(name: string, call: () => Promise<T>): Promise<T> {
+    return this.mustBeAwaited(name, this.#runAlone(name, call));
+  }
+
+  /** Returns the same result, but the job fails if the handler returns without having awaited it. */
+  mustBeAwaited<T>(name: string, result: Promise<T>): Promise<T> {
+    const call = { name };
+    this.#unawaited.add(call);
+    return ObservedPromise.of(result, () => this.#unawaited.delete(call));
+  }
+
+  finish(name: string): void {
+    this.#names.add(name);
+    this.#thrown = undefined;
+  }
+
+  /** Fails the job permanently. */
+  fail(message: string): never {
+    this.end(new Fail(message));
+  }
+
+  /** Ends the attempt with this error, unless another one has ended it. */
+  end(error: unknown): never {
+    this.#ending ??= { error };
+    throw this.#ending.error;
+  }
+
+  /** Throws if the attempt has ended, or if the handler should stop. */
+  check(): void {
+    if (this.#ending) throw this.#ending.error;
+    if (this.#isClosed) throw new Error("The handler has already returned. Await its steps and children before that.");
+    if (this.#lease.signal.aborted) this.end(this.#lease.signal.reason);
+  }
+
+  /** Like `check`, but a stopping worker also releases the job, because no work would be lost. */
+  checkAtSafePoint(): void {
+    this.#lease.abortIfWorkerStopping();
+    this.check();
+  }
+
+  async #runAlone<T>(name: string, call: () => Promise<T>): Promise<T> {
+    this.#admit(name);
+    try {
+      return await call();
+    } catch (error) {
+      if (this.#lease.signal.aborted) this.#ending ??= { error };
+      throw error;
+    } finally {
+      this.#running = undefined;
+    }
+  }
+
+  #admit(name: string): void {
+    this.checkAtSafePoint();
+    if (typeof name !== "string" || name.length === 0 || name.length > MAX_NAME_CHARS) {
+      this.fail(`The name of a step or group is ${inspect(name)}, but must have 1 to ${MAX_NAME_CHARS} characters.`);
+    }
+
+    if (this.#running !== undefined) {
+      this.fail(
+        `'${name}' started while '${this.#running}' was running. Steps and groups of children run one at a time: ` +
+          "await each before the next, and do not nest them. For parallel work, use runChildren().",
+      );
+    }
+
+    if (this.#thrown !== undefined && this.#thrown !== name) {
+      this.fail(
+        `'${name}' started after '${this.#thrown}' had thrown an error, so a resume would run '${this.#thrown}' ` +
+          "again. Catch the error inside the step, and return a value.",
+      );
+    }
+
+    if (this.#names.has(name)) {
+      this.fail(`The name '${name}' is used twice. Give each step and group its own name, such as 'page-7'.`);
+    }
+
+    [this.#running, this.#thrown] = [name, name];
+  }
+}

@@ -1,0 +1,128 @@
+import { Deadline } from "../deadline.js";
+import { hasReason, JobAbortedError, SchedError, type StopReason, Suspended } from "../errors.js";
+import type { Transport } from "../transport.js";
+import type { WireChildrenResponse, WireGroupIdentity, WireLease } from "../wire.js";
+import { LOST } from "./lease.js";
+
+// The transport also retries an exceeded quota. This limits how long the handler waits for that error.
+const RETRY_MS = 1_000;
+
+interface SaveResponse {
+  cancelling?: boolean;
+  waits_for_capacity?: boolean;
+}
+
+/** What the requests need from their attempt. */
+export interface RequestingAttempt {
+  signal: AbortSignal;
+  abort(reason: StopReason): void;
+  isWorkerStopping(): boolean;
+  flushOutput(): Promise<void>;
+}
+
+/** Sends a handler's requests for its lease. Those that can suspend the job are sent one at a time, in order. */
+export class LeaseRequests {
+  /** The groups that have thrown `ChildFailed`, by name. */
+  readonly failedGroups = new Map<string, WireGroupIdentity>();
+  readonly #transport: Transport;
+  readonly #path: string;
+  readonly #attempt: RequestingAttempt;
+  #saveNumber: number;
+  #lastChange: Promise<unknown> = Promise.resolve();
+  #isSuspending = false;
+  #isSuspended = false;
+
+  constructor(transport: Transport, job: WireLease, attempt: RequestingAttempt) {
+    this.#transport = transport;
+    this.#path = `/v1/leases/${job.lease}`;
+    this.#saveNumber = Number(job.save_number ?? 0);
+    this.#attempt = attempt;
+  }
+
+  get signal(): AbortSignal {
+    return this.#attempt.signal;
+  }
+
+  /** Whether a suspension has ended the lease, so that no ack is sent. */
+  get isSuspended(): boolean {
+    return this.#isSuspended;
+  }
+
+  /** Whether a heartbeat can fail because of a suspension, whose response may still be in transit. */
+  get mayBeSuspended(): boolean {
+    return this.#isSuspending || this.#isSuspended;
+  }
+
+  abortIfWorkerStopping(): void {
+    if (this.#attempt.isWorkerStopping()) this.#attempt.abort("WORKER_STOPPING");
+  }
+
+  /** Throws `Suspended` if the job has to wait for capacity. */
+  async save(request: object): Promise<void> {
+    const body = { ...request, number: ++this.#saveNumber };
+    const { cancelling } = await this.#change<SaveResponse>("state", body, (response) => response.waits_for_capacity);
+    if (cancelling) this.#attempt.abort("CANCELLED");
+  }
+
+  suspend(request: object): Promise<never> {
+    return this.#change<never>("state", { ...request, number: ++this.#saveNumber }, () => true);
+  }
+
+  /** Throws `Suspended` if the job has to wait for its children or for capacity. */
+  runChildren(json: string): Promise<WireChildrenResponse> {
+    const body = () => json;
+    return this.#change<WireChildrenResponse>("children", body, ({ state }) => state === "CHILDREN_SUSPENDED");
+  }
+
+  /** Makes a requeue of the job requeue the group's dead children. The job fails even if this does. Never throws. */
+  async reportUncaught(name: string): Promise<void> {
+    const group = this.failedGroups.get(name);
+    if (group) await this.#request("POST", "children", { ...group, uncaught: true }).catch(() => {});
+  }
+
+  read<T>(resource: string): Promise<T> {
+    return this.#request("GET", resource);
+  }
+
+  #change<T>(resource: string, body: object, endsLease: (response: T) => boolean | undefined): Promise<T> {
+    const sent = this.#lastChange.then(async () => {
+      await this.#attempt.flushOutput();
+      this.#isSuspending = true;
+      try {
+        const response = await this.#request<T>("POST", resource, body);
+        if (!endsLease(response)) return response;
+        this.#isSuspended = true;
+        this.#attempt.abort("SUSPENDED");
+        throw new Suspended();
+      } finally {
+        this.#isSuspending = false;
+      }
+    });
+    this.#lastChange = sent.catch(() => {});
+    return sent;
+  }
+
+  // Sends a request at least once, and retries it until the handler should stop.
+  async #request<T>(method: string, resource: string, body?: object): Promise<T> {
+    if (this.#isSuspended) throw new Suspended();
+    const { signal } = this.#attempt;
+    for (;;) {
+      const options = signal.aborted
+        ? { body, deadline: Deadline.forRetries(0) }
+        : { body, deadline: Deadline.forRetries(RETRY_MS), signal };
+      try {
+        return await this.#transport.request<T>(method, `${this.#path}/${resource}`, options);
+      } catch (error) {
+        if (hasReason(error, ...LOST)) throw this.#stop("LEASE_LOST");
+        if (!(error instanceof SchedError && error.transient)) throw error;
+        signal.throwIfAborted();
+      }
+    }
+  }
+
+  // Returns the error to throw. The signal is not aborted if the handler has already returned.
+  #stop(reason: StopReason): unknown {
+    this.#attempt.abort(reason);
+    return this.#attempt.signal.reason ?? new JobAbortedError(reason);
+  }
+}

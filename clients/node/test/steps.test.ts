@@ -1,0 +1,281 @@
+// The rules of steps. See docs/reference/state-machine.md#steps.
+import assert from "node:assert/strict";
+import { json } from "node:stream/consumers";
+import { describe, it } from "node:test";
+import type { JobAbortedError, JobContext, SchedError, StopReason } from "schedclient";
+import { connect, deferred, FAST_RETRY, ignore, type Json, observe, proxy, runJob, SILENT, work } from "./support.js";
+
+const fails = () => assert.fail("Not now.");
+
+describe("steps", { concurrency: 6 }, () => {
+  it("a finished step returns its stored value without running", async (t) => {
+    const { sched, saves } = await observe(t);
+    const received: unknown[] = [];
+    let runs = 0;
+
+    const { state } = await runJob(t, sched, async (job) => {
+      const value = await job.step("value", async () => ({ é: ++runs, at: new Date(0) }));
+      received.push([{ ...value }, await job.step("null", () => null), await job.step("none", () => void ++runs)]);
+      value.é = 9;
+      if (received.length === 1) fails();
+    });
+
+    assert.deepEqual([state, runs], ["SUCCEEDED", 2]);
+    assert.deepEqual(received, Array(2).fill([{ é: 1, at: "1970-01-01T00:00:00.000Z" }, null, undefined]));
+    const records = '["value","done",{"é":1,"at":"1970-01-01T00:00:00.000Z"}],["null","done",null],["none","done"]';
+    assert.equal(saves.at(-1).state, `{"steps":[${records}]}`);
+  });
+
+  it("each attempt receives the last cursor, and progress renews the attempts", async (t) => {
+    const { sched, saves } = await observe(t, async ({ path, response, upstream, pass }) => {
+      if (!path.endsWith("/state") || saves.length > 1) return pass();
+      (await upstream()).resume();
+      response.destroy();
+    });
+    const cursors = ["7", { é: [1.5, null] }, 0, null, "\x7f"];
+    const received: unknown[] = [];
+
+    const { state } = await runJob(t, sched, (job) =>
+      job.step("load", async () => {
+        if (received.push(job.cursor) > cursors.length) return;
+        await Promise.all([job.saveCursor("replaced"), job.saveCursor(cursors[received.length - 1])]);
+        fails();
+      }),
+    );
+
+    assert.deepEqual([state, received], ["SUCCEEDED", [undefined, ...cursors]]);
+    const sent = saves.slice(0, 5).map((save) => `${save.number} ${save.without_progress}`);
+    assert.deepEqual(sent, ["1 true", "1 true", "2 false", "3 false", "1 false"]);
+  });
+
+  it("a redelivered lease continues its save numbers", async (t) => {
+    const { sched: direct, client } = await connect();
+    let isRedelivery = false;
+    const url = await proxy(t, async ({ path, response, upstream, pass }) => {
+      if (!path.endsWith(":poll") || isRedelivery) return pass();
+      const { jobs } = (await json(await upstream())) as Json;
+      await direct.call("POST", `/v1/leases/${jobs[0].lease}/state`, {
+        number: 5,
+        state: '{"steps":[["a","done",1]]}',
+      });
+      isRedelivery = true;
+      response.destroy();
+    });
+    const sched = client({ urls: [url] });
+    const job = sched.job("t", FAST_RETRY, async (_, job) => {
+      const values = [await job.step("a", () => 0), await job.step("b", () => 2)];
+      return [values, (await (await direct.handle(job.id)).get()).steps.map(({ name, state }) => `${name} ${state}`)];
+    });
+    const handle = await job.submit();
+    work(t, sched);
+
+    assert.equal((await handle.result()).join(), "1,2,a FINISHED,b FINISHED");
+  });
+
+  it("a step that throws can be tried again under its name, and the context can be copied", async (t) => {
+    const { sched } = await connect();
+
+    const { state, attempts } = await runJob(t, sched, async (job) => {
+      await assert.rejects(job.step("a", fails));
+      assert.deepEqual([await job.step("a", () => 1), await { ...job }.step("b", () => 2)], [1, 2]);
+    });
+
+    assert.deepEqual([state, attempts], ["SUCCEEDED", 1]);
+  });
+
+  it("unknown steps are kept unchanged, and a new step before them warns", async (t) => {
+    const warnings: string[] = [];
+    const logger = { ...SILENT, warn: (line: string) => void warnings.push(line) };
+    const { sched, saves } = await observe(t, undefined, { logger });
+    const unknown = '["gone","done",{"n":[1.10,12345678901234567890],"1":"]\\",:"}]';
+    const cursors: unknown[] = [];
+    const handler = async (job: JobContext) => {
+      for (const name of ["inserted", "also", "b"]) await job.step(name, () => void cursors.push(job.cursor));
+    };
+
+    await runJob(t, sched, handler, { state: `{"steps":[${unknown},["b","started",0]]}` });
+
+    assert.deepEqual(cursors, [undefined, undefined, 0]);
+    assert.equal(saves.at(-1).state, `{"steps":[${unknown},["b","done"],["inserted","done"],["also","done"]]}`);
+    assert.equal(warnings.length, 1);
+    assert.match(`${warnings}`, /'inserted'.*'gone', 'b'/);
+  });
+
+  for (const saved of ['{"done":[],"step":"a"}', '{"steps":[5]}', "5", "text"]) {
+    it(`a state without steps fails the attempt: ${saved}`, async (t) => {
+      const { sched } = await connect();
+
+      const { state, attempts, error } = await runJob(t, sched, (job) => job.step("new", fails), { state: saved });
+
+      assert.deepEqual([state, attempts], ["DEAD", 2]);
+      assert.ok(error?.includes("schedctl job requeue j --start-over"), error);
+    });
+  }
+
+  const mistakes: [string, (job: JobContext, definition: Json) => unknown][] = [
+    ["'twice'", (job) => job.step("twice", ignore).then(() => job.step("twice", ignore))],
+    ["'shared'", (job, child) => job.step("shared", ignore).then(() => job.runChildren("shared", child, []))],
+    ["'outer'", (job) => job.step("outer", () => job.step("inner", ignore))],
+    ["'group'", (job, child) => job.step("outer", () => job.runChildren("group", child, []))],
+    ["'second'", (job) => Promise.all([job.step("first", ignore), job.step("second", ignore)])],
+    ["'threw'", (job) => job.step("threw", fails).catch(() => job.step("next", ignore))],
+    ["''", (job) => job.step("", ignore)],
+    ["128", (job) => job.step("x".repeat(129), ignore)],
+    ["cursor", (job) => job.cursor],
+    ["saveCursor()", (job) => job.step("a", ignore).then(() => job.saveCursor(1))],
+    ["waitFor()", (job) => job.waitFor({ jobs: ["x"] })],
+    ["4096", (job) => job.step("a", () => job.saveCursor("x".repeat(5_000)))],
+    ["NaN", (job) => job.step("a", () => job.saveCursor(Number.NaN))],
+    ["'called'", (job) => job.step("called", Promise.resolve() as Json)],
+    ["'forgetful'", (job) => job.step("forgetful", () => void job.waitFor({ jobs: ["x"] }))],
+    ["twice", (job) => job.step("a", () => Promise.all(["x", "y"].map((id) => job.waitFor({ jobs: [id] }))))],
+  ];
+  for (const [mentioned, mistake] of mistakes) {
+    it(`a mistake fails the job permanently even if it is caught: ${mentioned}`, async (t) => {
+      const { sched } = await connect();
+      let runs = 0;
+
+      const { state, attempts, error } = await runJob(t, sched, async (job) => {
+        await (async () => mistake(job, sched.job("child")))().catch(ignore);
+        await job.step("later", () => ++runs).catch(ignore);
+      });
+
+      assert.deepEqual([state, attempts, runs], ["DEAD", 1, 0]);
+      assert.ok(error?.includes(mentioned), error);
+    });
+  }
+
+  for (const when of ["is running", "has thrown", "is a group"]) {
+    it(`a call that is not awaited fails the job permanently: it ${when}`, async (t) => {
+      const { sched } = await connect();
+      const ran = deferred();
+      const action = () => {
+        setImmediate(ran.resolve);
+        return when === "is running" ? new Promise(ignore) : fails();
+      };
+
+      const { state, attempts, error } = await runJob(t, sched, async (job) => {
+        if (when === "is a group") return void job.runChildren("a", sched.job("child"), []);
+        void job.step("a", action);
+        await ran.promise;
+      });
+
+      assert.deepEqual([state, attempts], ["DEAD", 1]);
+      assert.ok(error?.includes("'a'"), error);
+    });
+  }
+
+  const lost = { large: "é".repeat(2_500), NaN: [Number.NaN], Map: new Map(), function: { fails }, bigint: 1n };
+  for (const [kind, value] of Object.entries({ ...lost, Buffer: Buffer.of(1), "invalid Date": new Date("soon") })) {
+    it(`a lost value fails the job until it starts over: ${kind}`, async (t) => {
+      const { sched } = await connect();
+      const size = kind === "large" ? [5_002] : [];
+      let runs = 0;
+
+      const job = await runJob(t, sched, (job) => job.step("a", () => ++runs && value));
+
+      assert.deepEqual([job.state, job.attempts, job.savedState], ["DEAD", 1, { steps: [["a", "lost", ...size]] }]);
+      assert.deepEqual(job.steps, [{ name: "a", state: "VALUE_LOST" }]);
+      for (const each of ["'a'", "--start-over", ...size]) assert.ok(job.error?.includes(`${each}`), job.error);
+      for (const startOver of [false, true]) {
+        await sched.call("POST", "/v1/jobs:requeue", { ids: ["j"], start_over: startOver });
+        assert.deepEqual([(await (await sched.handle("j")).wait()).state, runs], ["DEAD", startOver ? 2 : 1]);
+      }
+    });
+  }
+
+  it("a step does not run if its loss could not be recorded", async (t) => {
+    const { sched } = await connect();
+    let runs = 0;
+
+    const { state, attempts, steps } = await runJob(t, sched, async (job) => {
+      await job.step("a", () => "x".repeat(4_096 - '{"steps":[["a","done",""]]}'.length));
+      await job.step("b", () => ++runs);
+    });
+
+    assert.deepEqual([state, attempts, steps, runs], ["DEAD", 1, [{ name: "a", state: "FINISHED" }], 0]);
+  });
+
+  it("a job with one attempt fails before its first step", async (t) => {
+    const { sched } = await connect();
+    let runs = 0;
+
+    const job = await runJob(t, sched, (job) => job.step("a", () => ++runs).catch(ignore), { maxAttempts: 1 });
+
+    assert.deepEqual([job.state, runs], ["DEAD", 0]);
+    assert.ok(job.error?.includes("max_attempts"), job.error);
+  });
+
+  it("a rejected save fails the attempt even if it is caught", async (t) => {
+    const { sched, saves } = await observe(t, ({ path, response, pass }) => {
+      if (!path.endsWith("/state") || saves.length > 1) return pass();
+      return response.writeHead(400).end(JSON.stringify({ code: 9, reason: "FEATURE_NOT_ENABLED", message: "No." }));
+    });
+    const reasons: string[] = [];
+
+    const job = await runJob(t, sched, (job) => job.step("a", ignore).catch((e: SchedError) => reasons.push(e.reason)));
+
+    assert.deepEqual([job.state, job.attempts, reasons], ["SUCCEEDED", 2, ["FEATURE_NOT_ENABLED"]]);
+  });
+
+  it("a job that waits for capacity runs no step and sends no ack", async (t) => {
+    // The cluster has not ended the lease, so the next poll delivers it again.
+    const { sched, saves, requests } = await observe(t, ({ path, response, pass }) =>
+      path.endsWith("/state") && saves.length === 1 ? response.end('{"waits_for_capacity":true}') : pass(),
+    );
+    const events: string[] = [];
+
+    const { state, attempts } = await runJob(t, sched, (job) =>
+      job.step("a", () => events.push("ran")).catch((error: Error) => events.push(error.name)),
+    );
+
+    assert.deepEqual([state, attempts, events], ["SUCCEEDED", 1, ["Suspended", "ran"]]);
+    assert.equal(requests.filter((body) => "success" in body || "release" in body).length, 1);
+  });
+
+  for (const force of [false, true]) {
+    it(`a step that returns after a stop is not finished (force: ${force})`, async (t) => {
+      const { sched, saves } = await observe(t);
+      const stopped = deferred<StopReason>();
+      const job = sched.job("t", {}, async (_, job) => {
+        const action = async () => {
+          await (await sched.handle(job.id)).cancel({ force });
+          await assert.rejects(job.saveCursor(1), { name: "AbortError" });
+        };
+        await job.step("a", action).catch((error: JobAbortedError) => stopped.resolve(error.reason));
+      });
+      work(t, sched, { heartbeatInterval: "5s" });
+
+      const handle = await job.submit();
+
+      assert.equal(await stopped.promise, force ? "LEASE_LOST" : "CANCELLED");
+      assert.equal((await handle.wait()).state, "CANCELLED");
+      assert.equal(saves.at(-1).state, '{"steps":[["a","started",1]]}');
+    });
+  }
+
+  const points = { step: undefined, children: undefined, cursor: ["a", "started", 5], value: ["a", "done", 7] };
+  for (const [point, record] of Object.entries(points)) {
+    it(`a stopping worker releases a job at its next step, save or call: ${point}`, async (t) => {
+      const { sched } = await connect();
+      const stopAt = (...points: string[]) => points.includes(point) && void worker.stop();
+      const job = sched.job("t", {}, async (_, job) => {
+        const load = async () => {
+          stopAt("cursor");
+          await job.saveCursor(5);
+          stopAt("value");
+          return 7;
+        };
+        stopAt("step", "children");
+        await (point === "children" ? job.runChildren("a", sched.job("c"), []) : job.step("a", load)).catch(ignore);
+      });
+      const worker = work(t, sched, { shutdownTimeout: "1h" });
+      const handle = await job.submit();
+
+      await worker.done;
+
+      const { state, attempts, savedState, step } = await handle.get();
+      assert.deepEqual([state, attempts, savedState, step], ["READY", 0, record && { steps: [record] }, record?.[0]]);
+    });
+  }
+});

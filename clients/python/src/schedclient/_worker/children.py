@@ -1,0 +1,125 @@
+"""Submits a group of children, and reads their outcomes.
+
+Payloads and results are converted in the handler's thread. The coroutines run on the I/O thread.
+"""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+from urllib.parse import urlencode
+
+from .._codec import encode_request, read_result, typed_result
+from .._contract import MAX_JOBS_PER_REQUEST
+from .._errors import ChildFailed, ResultError, SchedError
+from .._models import Json, WaitTarget
+from .._options import PreparedJob
+from .._submitter import count_that_fits
+from .._waits import ChildOutcome
+from .guard import CallGuard
+
+if TYPE_CHECKING:
+    from .lease import Lease
+
+MAX_CHILDREN = 10_000
+MAX_LISTED_FAILURES = 10
+
+# With its other fields, a request stays within 512 KiB, which proxies commonly accept.
+MAX_PAGE_BYTES = 511 << 10
+
+PERMANENT_REASONS = ("CHILDREN_CHANGED", "FAMILY_TOO_LARGE", "DEPENDENCY_CYCLE", "INVALID_FIELD", "INVALID_STATE")
+
+
+class GroupRunner:
+    """Runs one group that the guard has admitted."""
+
+    def __init__(self, lease: Lease, guard: CallGuard, name: str, jobs: Sequence[PreparedJob[Any]]) -> None:
+        if len(jobs) > MAX_CHILDREN:
+            guard.fail(f"The group '{name}' has over {MAX_CHILDREN:,} children. Use a batch, or several groups.")
+        specs = [lease.core.spec_of_child(job) for job in jobs]
+        self._lease = lease
+        self._guard = guard
+        self._name = name
+        self._codecs = [job._result for job in jobs]
+        self._jobs = [encode_request(spec) for spec in specs]
+        self._identity = {"name": name, "count": len(specs), "hash_base64": _hash_of(specs)}
+        self._page_bytes = MAX_PAGE_BYTES
+        self._finished: list[Json] = []
+        self.outcomes: list[ChildOutcome[Any]] = []
+
+    async def run(self) -> None:
+        """Reads the outcomes if the group has finished. Otherwise it submits the missing children, and suspends."""
+        try:
+            await self._submit()
+        except SchedError as error:
+            if error.reason in PERMANENT_REASONS:
+                self._guard.fail(f"The group '{self._name}' was rejected with {error.reason}. {error}")
+            raise
+        while (start := len(self._finished)) < len(self._jobs):
+            self._guard.check()
+            page = await self._lease.read(f"children?{urlencode({'name': self._name, 'first_index': start})}")
+            self._finished += page["outcomes"]
+        for index, child in enumerate(self._finished):
+            target = WaitTarget.parse(child)
+            self.outcomes.append(ChildOutcome(target.job, index, target.status, child.get("error", ""), self._result))
+        self._guard.finish(self._name)
+
+    def results(self) -> list[Any]:
+        self._raise_if_failed()
+        return [each.result() for each in self.outcomes]
+
+    def _raise_if_failed(self) -> None:
+        if failures := [each for each in self.outcomes if not each.succeeded]:
+            self._lease.failed_groups[self._name] = self._identity
+            raise ChildFailed(self._name, len(self.outcomes), len(failures), failures[:MAX_LISTED_FAILURES])
+
+    def _result(self, index: int) -> Any:
+        if not self.outcomes[index].succeeded:
+            self._raise_if_failed()
+        child = self._finished[index] | {"id": self.outcomes[index].id}
+        try:
+            read_result(child)
+        except ResultError as error:
+            self._guard.fail(f"Child {index} of group '{self._name}' has no usable result. {error}")
+        return typed_result(child, self._codecs[index])
+
+    async def _submit(self) -> None:
+        response = await self._send({}, [])
+        validated, quota_bytes = 0, 0
+        while response["state"] != "CHILDREN_FINISHED":
+            start = response.get("next_index", 0)
+            page = self._page_at(start)
+
+            # All children of a new group are validated before the first is created.
+            must_validate = response["state"] == "CHILDREN_NEW" and max(len(page), validated) < len(self._jobs)
+            try:
+                if must_validate:
+                    page = self._page_at(validated)
+                    checked = await self._send({"first_index": validated, "validate_only": True}, page)
+                    validated, quota_bytes = validated + len(page), quota_bytes + int(checked.get("quota_bytes", 0))
+                else:
+                    response = await self._send({"first_index": start, "quota_bytes": quota_bytes}, page)
+            except SchedError as error:
+                if error.reason != "MESSAGE_TOO_LARGE" or len(page) <= 1:
+                    raise
+                self._page_bytes = sum(map(len, page)) // 2
+
+    def _page_at(self, start: int) -> list[bytes]:
+        jobs = self._jobs[start : start + MAX_JOBS_PER_REQUEST]
+        return jobs[: count_that_fits([len(job) + 1 for job in jobs], self._page_bytes)]
+
+    async def _send(self, fields: Json, jobs: Sequence[bytes]) -> Json:
+        self._guard.check_at_safe_point()
+        head = encode_request(self._identity | fields).removesuffix(b"}")
+        return await self._lease.run_children(b'%b,"jobs":[%b]}' % (head, b",".join(jobs)))
+
+
+def _hash_of(specs: Sequence[Json]) -> str:
+    digest = hashlib.sha256()
+    for spec in specs:
+        payload = base64.b64decode(spec.get("payload_base64", "")) or spec.get("payload", "").encode()
+        for part in (spec["type"].encode(), payload):
+            digest.update(len(part).to_bytes(4, "big") + part)
+    return base64.b64encode(digest.digest()).decode()
