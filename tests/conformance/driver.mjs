@@ -57,7 +57,7 @@ async function saveAndSubmit(job, step, waited) {
 
 const definitions = {
   add: sched.job("add", { queue }, ({ a, b }, job) => begin(job, a + b)),
-  twice: sched.job("twice", { queue }, (_, job) => begin(job, 2 * job.parentResult(definitions.add).value)),
+  twice: sched.job("twice", { queue }, (_, job) => begin(job, 2 * job.predecessorResult(definitions.add).value)),
   hold: sched.job("hold", { queue }, async ({ gate }, job) => {
     const reply = begin(job, 0);
     job.progress(50, "half");
@@ -104,28 +104,27 @@ const definitions = {
     }[step.outcome];
     if (error) throw error;
   }),
-  sumParents: sched.job("sumParents", { queue }, async (_, job) => begin(job, 1 + sumOf(await job.parents()))),
+  sumParents: sched.job("sumParents", { queue }, async (_, job) =>
+    begin(job, 1 + sumOf(await job.dependencies())),
+  ),
   stepped: sched.job("stepped", { queue, retry: { delays: ["10ms"] } }, async (_, job) => {
     const reply = begin(job, 3);
-    const count = async (step) => {
-      for (let number = (step.cursor ?? 0) + 1; number <= 3; number++) {
+    const count = async () => {
+      for (let number = (job.cursor ?? 0) + 1; number <= 3; number++) {
         console.log(`step ${job.id} count ${number}`);
-        await step.save(number);
+        await job.saveCursor(number);
         if (number === 2) throw new Error("Not now.");
       }
     };
-    await job.runSteps([
-      { name: "first", run: () => console.log(`step ${job.id} first`) },
-      { name: "count", run: count },
-    ]);
+    await job.step("first", () => console.log(`step ${job.id} first`));
+    await job.step("count", count);
     return reply;
   }),
   parent: sched.job("parent", { queue }, async ({ count }, job) => {
     const reply = begin(job, 0);
     const payloads = Array.from({ length: count }, (_, a) => ({ a, b: 1 }));
-    const submit = () => definitions.add.submitMany(payloads, ({ a }) => ({ child: { of: job, name: `c${a}` } }));
-    await job.runSteps([{ name: "fanOut", run: async (step) => step.waitFor({ jobs: await submit() }) }]);
-    return { ...reply, value: sumOf((await job.waitOutcome()).targets) };
+    const sums = await job.runChildren("fanOut", definitions.add, payloads);
+    return { ...reply, value: sums.reduce((sum, each) => sum + each.value, 0) };
   }),
   tuned: sched.job("tuned", { queue: "tuned", ...TUNING }),
 };

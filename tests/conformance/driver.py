@@ -64,7 +64,7 @@ def add(a: int, b: int) -> Reply:
 
 @sched.job(queue=CLIENT)
 async def twice() -> Reply:
-    return begin(2 * current_job().parent_result(add).value)
+    return begin(2 * current_job().predecessor_result(add).value)
 
 
 @sched.job(queue=CLIENT)
@@ -101,32 +101,30 @@ def limited() -> Reply:
 
 @sched.job(name="sumParents", queue=CLIENT)
 def sum_parents() -> Reply:
-    return begin(1 + sum(each.result(add).value for each in current_job().parents()))
+    return begin(1 + sum(each.result(add).value for each in current_job().dependencies()))
 
 
 @sched.job(queue=CLIENT, retry={"delays": ["10ms"]})
 def stepped() -> Reply:
     job, reply = current_job(), begin(3)
 
-    def count(step):
-        for number in range((step.cursor or 0) + 1, 4):
+    def count():
+        for number in range((job.cursor or 0) + 1, 4):
             write(f"step {job.id} count {number}")
-            step.save(number)
+            job.save_cursor(number)
             if number == 2:
                 raise RuntimeError("Not now.")
 
-    job.run_steps({"first": lambda _: write(f"step {job.id} first"), "count": count})
+    job.step("first", lambda: write(f"step {job.id} first"))
+    job.step("count", count)
     return reply
 
 
 @sched.job(queue=CLIENT)
 async def parent(count: int) -> Reply:
-    async def fan_out(step):
-        await step.wait_for(await sched.submit_many(add.using(child=f"c{i}").prepare(i, 1) for i in range(count)))
-
-    job, reply = current_job(), begin(0)
-    await job.aio.run_steps({"fanOut": fan_out})
-    reply.value = sum(each.result(add).value for each in (await job.aio.wait_outcome()).targets)
+    reply = begin(0)
+    sums = await current_job().aio.run_children("fanOut", (add.prepare(i, 1) for i in range(count)))
+    reply.value = sum(each.value for each in sums)
     return reply
 
 
