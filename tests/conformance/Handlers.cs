@@ -40,7 +40,7 @@ internal sealed class Handlers(Gates gates)
         Task.FromResult(Begin(job, message.A + message.B));
 
     public Task<Reply> RunAsync(Twice message, JobContext job, CancellationToken cancellationToken) =>
-        Task.FromResult(Begin(job, 2 * job.GetParentResult<Reply>().Value));
+        Task.FromResult(Begin(job, 2 * job.GetPredecessorResult<Reply>().Value));
 
     public async Task<Reply> RunAsync(Hold message, JobContext job, CancellationToken cancellationToken)
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Sched.Hosting;
 using Sched.Sdk;
 
@@ -13,50 +12,35 @@ internal sealed record Stepped : IReturns<Reply>;
 internal sealed record Parent(int Count) : IReturns<Reply>;
 
 /// <summary>The handlers that use dependencies, steps and children.</summary>
-internal sealed class ResumingHandlers(IJobClient jobs)
-    : IJob<SumParents, Reply>, IJob<Stepped, Reply>, IJob<Parent, Reply>
+internal sealed class ResumingHandlers : IJob<SumParents, Reply>, IJob<Stepped, Reply>, IJob<Parent, Reply>
 {
     private const int LastNumber = 3;
 
     public async Task<Reply> RunAsync(SumParents message, JobContext job, CancellationToken cancellationToken) =>
-        Handlers.Begin(job, 1 + Sum(await job.GetParentsAsync(cancellationToken), job));
+        Handlers.Begin(job, 1 + Sum(await job.GetDependenciesAsync(cancellationToken), job));
 
     public async Task<Reply> RunAsync(Stepped message, JobContext job, CancellationToken cancellationToken)
     {
         var reply = Handlers.Begin(job, LastNumber);
-        await job.RunStepsAsync(
-            [
-                new("first", (_, _) => Console.Out.WriteLineAsync($"step {job.Id} first")),
-                new("count", (step, token) => CountAsync(job, step, token)),
-            ],
-            cancellationToken);
+        await job.StepAsync("first", () => Console.WriteLine($"step {job.Id} first"), cancellationToken);
+        await job.StepAsync("count", stop => CountAsync(job, stop), cancellationToken);
         return reply;
     }
 
     public async Task<Reply> RunAsync(Parent message, JobContext job, CancellationToken cancellationToken)
     {
         var reply = Handlers.Begin(job, 0);
-        await job.RunStepsAsync([new("fanOut", FanOutAsync)], cancellationToken);
-        return reply with { Value = Sum((await job.GetWaitOutcomeAsync(cancellationToken)).Targets, job) };
-
-        async Task FanOutAsync(StepContext step, CancellationToken token)
-        {
-            var children = await jobs.EnqueueManyAsync(
-                Enumerable.Range(0, message.Count).Select(static i => new Add(i, 1)),
-                add => new JobOptions { ChildOf = job, Id = $"c{add.A}" },
-                token);
-            var targets = WaitTargets.ForJobs(children.Select(static child => child.Id));
-            await step.WaitForAsync(targets, cancellationToken: token);
-        }
+        var children = Enumerable.Range(0, message.Count).Select(static i => new Add(i, 1));
+        var sums = await job.RunChildrenAsync<Add, Reply>("fanOut", children, cancellationToken);
+        return reply with { Value = sums.Sum(static sum => sum.Value) };
     }
 
-    private static async Task CountAsync(JobContext job, StepContext step, CancellationToken cancellationToken)
+    private static async Task CountAsync(JobContext job, CancellationToken cancellationToken)
     {
-        var saved = int.Parse(step.Cursor ?? "0", CultureInfo.InvariantCulture);
-        for (var number = saved + 1; number <= LastNumber; number++)
+        for (var number = job.GetCursor<int>() + 1; number <= LastNumber; number++)
         {
             Console.WriteLine($"step {job.Id} count {number}");
-            await step.SaveAsync($"{number}", cancellationToken);
+            await job.SaveCursorAsync(number, cancellationToken);
             if (number == 2)
             {
                 throw new InvalidOperationException("Not now.");

@@ -9,6 +9,7 @@ namespace Sched.Hosting;
 internal sealed partial class HandlerScope(
     IServiceScopeFactory scopes,
     SchedOptions settings,
+    JobFactory factory,
     OutboxVersionCheck versions,
     JobOutputLogger jobOutputLogger,
     TimeProvider time,
@@ -19,6 +20,8 @@ internal sealed partial class HandlerScope(
 
     // Deserialization errors already logged. Each is logged once, because it may affect thousands of jobs.
     private readonly ConcurrentDictionary<(string Type, string Why), bool> _unreadable = [];
+
+    public JobFactory Factory => factory;
 
     public async ValueTask<JobResult> RunAsync(JobEntry entry, JobContext job, CancellationToken cancellationToken)
     {
@@ -38,10 +41,10 @@ internal sealed partial class HandlerScope(
                     job, services.GetRequiredService<JobClient>().BatchOf(job.BatchName, writer: job.Id));
             }
 
-            JobContextResultExtensions.Use(settings.Json);
-            if (!job.ParentResult.IsEmpty)
+            AmbientJobFactory.Use(factory);
+            if (!job.PredecessorResult.IsEmpty)
             {
-                JobContextResultExtensions.Give(job, settings.Json);
+                AmbientJobFactory.Give(job, factory);
             }
 
             var unsaved = UnsavedOperations.BeginTracking();
@@ -59,6 +62,11 @@ internal sealed partial class HandlerScope(
             return entry.HasResult && handling is Task<byte[]> result
                 ? JobResult.Success(await result)
                 : JobResult.Success();
+        }
+        catch (Exception error) when (ChildFailedException.FindIn(error) is not null)
+        {
+            // The worker must see the failure, even inside the exceptions below, so that a requeue reopens the group.
+            throw;
         }
         catch (JobFailedException failure)
         {
@@ -135,7 +143,8 @@ internal sealed partial class HandlerScope(
 
         [LoggerMessage(3, LogLevel.Warning,
             "The handler for job '{Id}' ({Type}) was asked to stop ({Reason}) but returned normally, so the job "
-            + "succeeded. To have incomplete work run again, call cancellationToken.ThrowIfCancellationRequested().")]
+            + "succeeded, unless a step was interrupted. To have incomplete work run again, call "
+            + "cancellationToken.ThrowIfCancellationRequested().")]
         public static partial void MayBeHalfDone(ILogger logger, string id, string type, StopReason reason);
     }
 }

@@ -115,8 +115,8 @@ internal sealed partial class JobService(
         // whole backlog simultaneously.
         await schedules.QueuesAreDeclared.WaitAsync(cancellationToken);
 
-        // Handlers inherit the options, so that setting them again for each job is free.
-        JobContextResultExtensions.Use(settings.Json);
+        // Handlers inherit the factory, so that setting it again for each job is free.
+        AmbientJobFactory.Use(handlers.Factory);
         await Task.WhenAll(NewWorkers().Select(worker => worker.RunAsync(cancellationToken)));
     }
 
@@ -173,6 +173,7 @@ internal sealed partial class JobService(
             Namespace = settings.Namespace,
             Queues = settings.GetServedQueues(catalog),
             Slots = settings.Slots,
+            Json = settings.Json,
             StopTimeout = finish,
             StopGrace = leave,
             Name = $"{application.ApplicationName}@{Environment.MachineName}/{Environment.ProcessId}",

@@ -92,8 +92,9 @@ public sealed class SchedOptions
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The JSON options for messages. With Native AOT, add your <c>JsonSerializerContext</c> to
-    /// <see cref="JsonSerializerOptions.TypeInfoResolverChain"/>. Default: based on ASP.NET Core's options.
+    /// The JSON options for messages, results, cursors and the values of steps. With Native AOT, add your
+    /// <c>JsonSerializerContext</c> to <see cref="JsonSerializerOptions.TypeInfoResolverChain"/>. Default: based on
+    /// ASP.NET Core's options.
     /// </summary>
     public JsonSerializerOptions Json { get; } = PayloadSerializer.NewOptions();
 
@@ -147,8 +148,8 @@ public sealed class SchedOptions
     /// <summary>
     /// Adds a hook that modifies every job the application submits, including in a transaction, batch or schedule:
     /// <c>sched.OnSubmit((_, job, services) => job.With("tenant", services.GetRequiredService&lt;Tenant>().Id))</c>.
-    /// The hook is not called for jobs added with <c>Then</c> or for individual runs of a schedule, which inherit the
-    /// headers of their parent or schedule.
+    /// The hook is not called for jobs added with <c>Then</c>, for children, or for individual runs of a schedule,
+    /// which inherit the headers of their predecessor, parent or schedule.
     /// </summary>
     /// <param name="change">
     /// Receives the message, the job, and the service provider that resolved <see cref="IJobClient"/>, and returns the

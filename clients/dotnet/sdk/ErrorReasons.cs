@@ -336,9 +336,20 @@ public static class ErrorReasons
     public const string FeatureNotEnabled = "FEATURE_NOT_ENABLED";
 
     /// <summary>
-    /// The job would wait for itself: through a batch, an ordered key or a unique key.
+    /// The job would wait for itself: through a batch, a child, an ordered key or a unique key.
     /// </summary>
     public const string DependencyCycle = "DEPENDENCY_CYCLE";
+
+    /// <summary>
+    /// An earlier attempt has submitted other children under this name. Metadata: <c>group</c>.
+    /// </summary>
+    public const string ChildrenChanged = "CHILDREN_CHANGED";
+
+    /// <summary>
+    /// The family would exceed a quota even in an empty namespace, or has too many groups, children or levels.
+    /// Metadata: <c>limit</c>.
+    /// </summary>
+    public const string FamilyTooLarge = "FAMILY_TOO_LARGE";
 
     /// <summary>Whether a client repeats the request; null if the reason is empty or unknown.</summary>
     internal static bool? IsRetryable(string reason) => reason switch
@@ -405,6 +416,8 @@ public static class ErrorReasons
         UnknownField => false,
         FeatureNotEnabled => false,
         DependencyCycle => false,
+        ChildrenChanged => false,
+        FamilyTooLarge => false,
         _ => null,
     };
 

@@ -114,7 +114,7 @@ public sealed partial class SchedClient
     internal static bool CanBeDiscarded(PreparedOperation operation) => TryParse(operation) is V1.JobSpec job
         && Messages.ToUnique(job.Unique) is { OnConflict: UniqueConflict.Reject or UniqueConflict.ReturnExisting };
 
-    internal static WaitTargets? FindParents(PreparedOperation operation) => TryParse(operation) switch
+    internal static WaitTargets? FindDependencies(PreparedOperation operation) => TryParse(operation) switch
     {
         V1.JobSpec job => Messages.ToTargets(job.After),
         V1.SubmitJobsRequest add when add.Jobs.Any(static job => job.After is not null) => new WaitTargets
@@ -128,14 +128,6 @@ public sealed partial class SchedClient
     // Validates the job with its trace headers, which count against the limits.
     private V1.JobSpec ToValidSpec(JobRequest request, string id)
     {
-        if (request.Proto.ParentLease.Length > 0)
-        {
-            throw new ArgumentException(
-                "A child cannot be submitted later, because its parent's lease may have ended by then. Submit it "
-                + "directly, or remove ChildOf.",
-                nameof(request));
-        }
-
         using var activity = Telemetry.StartSubmit(request, Namespace)?.SetTag("messaging.message.id", id);
         var job = ToSpec(request, id);
         FieldErrors.ThrowIfAny(errors => JobValidator.Validate(errors, job));

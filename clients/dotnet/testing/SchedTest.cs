@@ -81,6 +81,17 @@ public sealed class SchedTest : IAsyncDisposable
     /// </summary>
     public bool FailOnDeadJobs { get; set; }
 
+    /// <summary>
+    /// Releases a job after each step, each saved cursor and each group of children, so that its handler starts again
+    /// as it would after a deployment. Tests then find code that works only without a resume, such as a variable that a
+    /// step assigns. It uses no attempt and no time, and resumes each job at most 1,000 times. Default: false.
+    /// </summary>
+    public bool ResumeAfterEveryStep
+    {
+        get => Services.GetRequiredService<ResumePoints>().IsEnabled;
+        set => Services.GetRequiredService<ResumePoints>().IsEnabled = value;
+    }
+
     // The test node, which is disposed after the application's own services.
     private TestNode Node => Services.GetRequiredService<TestNode>();
 
@@ -136,8 +147,8 @@ public sealed class SchedTest : IAsyncDisposable
     public HttpClient CreateClient() => _createClient();
 
     /// <summary>
-    /// Runs all jobs that are due now, and any jobs that they submit. Completes when nothing is due or running. A
-    /// suspension lasts at least 1 s, so a suspended job needs <see cref="AdvanceAsync"/>.
+    /// Runs all jobs that are due now, and any jobs and children that they submit. Completes when nothing is due or
+    /// running. <see cref="JobContext.WaitForAsync"/> lasts at least 1 s, so it needs <see cref="AdvanceAsync"/>.
     /// </summary>
     /// <returns>A task that completes when nothing is left to do at the current time.</returns>
     /// <exception cref="TimeoutException">A handler runs for longer than <see cref="HandlerTimeout"/>.</exception>
@@ -183,8 +194,9 @@ public sealed class SchedTest : IAsyncDisposable
     }
 
     /// <summary>
-    /// Lists the jobs of a message type, including those committed to the outbox, by due time. Jobs that have already
-    /// run are included, because the worker starts a due job immediately. Cancelled and replaced jobs are not.
+    /// Lists the jobs of a message type, including children and jobs committed to the outbox, by due time. Jobs that
+    /// have already run are included, because the worker starts a due job immediately. Cancelled and replaced jobs are
+    /// not.
     /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <returns>The jobs and their messages.</returns>
@@ -200,6 +212,7 @@ public sealed class SchedTest : IAsyncDisposable
             .Where(static job => job is { State: not JobState.Cancelled, IsDeleted: false })
             .DistinctBy(static job => job.Id)
             .OrderBy(static job => job.FirstDueAt)
+            .ThenBy(static job => job.ChildOf?.Index)
             .ThenBy(static job => job.Id, StringComparer.Ordinal)
             .Select(job => new EnqueuedJob<T>(JsonSerializer.Deserialize(job.Payload.Span, messageType)!, job))
             .ToListAsync();

@@ -21,16 +21,18 @@ internal static class TestServices
             // node idle while an outbox job is still in flight.
             services.Remove(services.Single(static each => each.ImplementationType == typeof(OutboxRelays)));
             services.AddSingleton<OutboxRelays>();
+            services.AddSingleton<ResumePoints>();
             services.AddSingleton(
                 application => new TestNode(clock, NodeLog.To(application.GetRequiredService<ILoggerFactory>())));
             services.Replace(ServiceDescriptor.Singleton(application => Connect(
                 (SchedOptions)added.ImplementationFactory!(application),
                 clock,
-                application.GetRequiredService<TestNode>())));
+                application.GetRequiredService<TestNode>(),
+                application.GetRequiredService<ResumePoints>())));
         }
     }
 
-    private static SchedOptions Connect(SchedOptions settings, TestClock clock, TestNode node)
+    private static SchedOptions Connect(SchedOptions settings, TestClock clock, TestNode node, ResumePoints resumes)
     {
         settings.OnRun((_, _, next) => clock.RunAsync(next));
         if (settings.Namespace.Length == 0)
@@ -53,7 +55,11 @@ internal static class TestServices
             // During an outage, a call fails without waiting for its timeout.
             ConnectTimeout = TimeSpan.Zero,
         };
-        settings.Worker = options => (worker?.Invoke(options) ?? options) with { Connect = _ => node.Connect() };
+        settings.Worker = options => (worker?.Invoke(options) ?? options) with
+        {
+            Connect = _ => node.Connect(),
+            ResumesAt = resumes.TryAdd,
+        };
         return settings;
     }
 

@@ -41,7 +41,7 @@ internal sealed class CallParameter(ParameterInfo parameter)
     public JsonNode? Write(object? argument, JsonSerializerOptions json) =>
         argument is null ? null
         : Type == typeof(object) ? throw new JsonException(Untyped)
-        : JsonNode.Parse(PayloadSerializer.WriteValue(argument, json.GetTypeInfo(Type)));
+        : JsonNode.Parse(CheckedJson.Write(argument, json.GetTypeInfo(Type)));
 
     /// <summary>Returns the argument for an attempt: from the worker, from the payload, or the default value.</summary>
     /// <exception cref="JsonException">The argument is missing, or does not fit the parameter.</exception>
@@ -62,7 +62,7 @@ internal sealed class CallParameter(ParameterInfo parameter)
                 : Type == typeof(object) ? throw new JsonException(Untyped)
                 : ReadExactly(argument, json.GetTypeInfo(Type));
         }
-        catch (Exception error) when (PayloadSerializer.IsSerializerError(error))
+        catch (Exception error) when (CheckedJson.IsSerializerError(error))
         {
             throw new JsonException($"The argument '{Name}' cannot be read as {Type}. {error.Message}", error);
         }
@@ -72,7 +72,7 @@ internal sealed class CallParameter(ParameterInfo parameter)
     // round a long, or produce an undefined enum value.
     private static object? ReadExactly(JsonElement argument, JsonTypeInfo type)
     {
-        var value = PayloadSerializer.ReadValue(argument, type);
+        var value = CheckedJson.Read(argument, type);
         var isExact = value switch
         {
             Enum member => argument.ValueKind != JsonValueKind.Number || Enum.IsDefined(member.GetType(), member)

@@ -74,7 +74,7 @@ internal sealed class MethodCall(
             {
                 payload[parameter.Name] = parameter.Write(value, json);
             }
-            catch (Exception error) when (PayloadSerializer.IsSerializerError(error))
+            catch (Exception error) when (CheckedJson.IsSerializerError(error))
             {
                 throw new NotSupportedException(
                     $"A job cannot call {Kind.Type}, because JSON cannot represent its argument '{parameter.Name}': "

@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using System.Text.Json;
 using Sched.Sdk;
 
 namespace Sched.Hosting;
@@ -11,13 +12,14 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
 {
     private static readonly int MaxUniqueKeyChars = FieldRanges.UniqueKey.KeyLength.Max;
 
-    public JobRequest For(Type type, object? message, JobOptions? options = null)
-    {
-        var job = NewJob(type, message);
+    public JsonSerializerOptions Json => settings.Json;
 
-        // OnSubmit callbacks skip follow-up jobs, so that they cannot override headers inherited from the parent job.
-        return RunHooks(message, options?.ApplyTo(job, next => NewJob(next.GetType(), next)) ?? job);
-    }
+    public JobRequest For(Type type, object? message, JobOptions? options = null) =>
+        RunHooks(message, Apply(options, NewJob(type, message, settings.Queue)));
+
+    /// <summary>Skips the default queue and the hooks, which would override what the child inherits.</summary>
+    public JobRequest ForChild(Type type, object? message, JobOptions? options) =>
+        Apply(options, NewJob(type, message, defaultQueue: ""));
 
     public JobRequest ForResult<TResult>(IReturns<TResult> message, JobOptions? options)
     {
@@ -59,8 +61,8 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
         }
     }
 
-    // The caller's static type is lost, so use the class that declares the result. It may be a polymorphic base class.
-    private static Type DeclaredTypeOf<TResult>(IReturns<TResult> message)
+    /// <summary>The class that declares a message's result. It may be a polymorphic base class.</summary>
+    public static Type DeclaredTypeOf<TResult>(IReturns<TResult> message)
     {
         var type = message.GetType();
         while (type.BaseType is { } parent && parent.IsAssignableTo(typeof(IReturns<TResult>)))
@@ -71,11 +73,15 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
         return type;
     }
 
+    // Follow-ups skip the hooks, which would override the headers that they inherit from their predecessor.
+    private JobRequest Apply(JobOptions? options, JobRequest job) =>
+        options?.ApplyTo(job, next => NewJob(next.GetType(), next, settings.Queue)) ?? job;
+
     // A job from JobFor has already been through the hooks.
     private JobRequest RunHooks(object? message, JobRequest job) =>
         message is JobRequest ? job : settings.Change(message, job, services);
 
-    private JobRequest NewJob(Type type, object? message)
+    private JobRequest NewJob(Type type, object? message, string defaultQueue)
     {
         if (message is JobRequest job)
         {
@@ -97,7 +103,7 @@ internal sealed class JobFactory(SchedOptions settings, JobKinds kinds, IService
         var (kind, payload, headers) = message is LambdaExpression call
             ? settings.Calls.Write(call, settings.Json)
             : (kinds.Of(type), PayloadSerializer.Write(type, message, settings.Json), null);
-        return kind.NewJob(settings.Queue) with
+        return kind.NewJob(defaultQueue) with
         {
             ContentType = PayloadSerializer.ContentType,
             Payload = payload,

@@ -11,7 +11,9 @@ public sealed record JobOptions
     /// <inheritdoc cref="JobRequest.Id"/>
     public string? Id { get; init; }
 
-    /// <summary>The job's queue. Default: the message's queue, or else <see cref="SchedOptions.Queue"/>.</summary>
+    /// <summary>
+    /// The job's queue. Default: the message's queue, or else <see cref="SchedOptions.Queue"/> or a child's parent's.
+    /// </summary>
     public string? Queue { get; init; }
 
     /// <inheritdoc cref="JobRequest.Key"/>
@@ -79,11 +81,8 @@ public sealed record JobOptions
     /// <inheritdoc cref="JobRequest.After"/>
     public WaitTargets? After { get; init; }
 
-    /// <inheritdoc cref="JobRequest.OnParentFailure"/>
-    public ParentFailure? OnParentFailure { get; init; }
-
-    /// <inheritdoc cref="JobRequest.ChildOf"/>
-    public JobContext? ChildOf { get; init; }
+    /// <inheritdoc cref="JobRequest.OnDependencyFailure"/>
+    public DependencyFailure? OnDependencyFailure { get; init; }
 
     internal static JobOptions WithDelay(JobOptions? options, TimeSpan delay) =>
         Untimed(options) with { Delay = delay };
@@ -114,7 +113,6 @@ public sealed record JobOptions
             Delay = Delay ?? job.Delay,
             Due = Due ?? job.Due,
             Priority = Priority ?? job.Priority,
-            Queue = Queue ?? job.Queue,
             Retry = MaxAttempts is { } attempts ? (retry ?? new RetryPolicy()) with { MaxAttempts = attempts } : retry,
             RunTimeout = RunTimeout ?? job.RunTimeout,
             StartDeadline = StartDeadline ?? job.StartDeadline,
@@ -127,18 +125,19 @@ public sealed record JobOptions
             changed = changed with { Delivery = delivery };
         }
 
-        if (After is not null || OnParentFailure is not null)
+        if (After is not null || OnDependencyFailure is not null)
         {
             changed = changed with
             {
                 After = After ?? job.After,
-                OnParentFailure = OnParentFailure ?? job.OnParentFailure,
+                OnDependencyFailure = OnDependencyFailure ?? job.OnDependencyFailure,
             };
         }
 
-        if (ChildOf is not null)
+        // An unset queue must stay unset, because a child inherits its parent's.
+        if (Queue is not null)
         {
-            changed = changed with { ChildOf = ChildOf };
+            changed = changed with { Queue = Queue };
         }
 
         // Headers are added, because a method-call job already has headers for its culture.

@@ -2,12 +2,12 @@ using Sched.Sdk;
 
 namespace Sched.Hosting;
 
-/// <summary>Keeps a dependent in the outbox until the earlier rows of its parents have left it.</summary>
+/// <summary>Keeps a dependent in the outbox until the earlier rows of its dependencies have left it.</summary>
 internal static class OutboxDependencies
 {
     /// <summary>
-    /// Adds each row's parents in the page to its predecessors. Returns the rows with a parent outside the page, and
-    /// marks them if that parent was rejected.
+    /// Adds each row's dependencies in the page to its predecessors. Returns the rows with a dependency outside the
+    /// page, and marks them if that dependency was rejected.
     /// </summary>
     public static async Task<List<OutboxRow>> LinkAsync(
         OutboxTable table, List<OutboxRow> page, string space, CancellationToken cancellationToken)
@@ -21,23 +21,23 @@ internal static class OutboxDependencies
             }
         }
 
-        var outside = await table.ReadParentsAsync(
+        var outside = await table.ReadDependenciesAsync(
             page, dependents.SelectMany(static each => each.Names).Distinct(), cancellationToken);
         var held = new List<OutboxRow>();
         foreach (var (row, names) in dependents)
         {
-            bool IsParent(long position, string id, string? orderHash) =>
+            bool IsDependency(long position, string id, string? orderHash) =>
                 position < row.Position && (names.Contains(id) || (orderHash is not null && names.Contains(orderHash)));
 
-            var inside = page.Where(each => IsParent(each.Position, each.Id, each.OrderHash));
+            var inside = page.Where(each => IsDependency(each.Position, each.Id, each.OrderHash));
             row.Predecessors = [.. row.Predecessors, .. inside.Select(static each => each.Position)];
-            var parents = outside.FindAll(each => IsParent(each.Position, each.Id, each.OrderHash));
-            if (parents.Count > 0)
+            var dependencies = outside.FindAll(each => IsDependency(each.Position, each.Id, each.OrderHash));
+            if (dependencies.Count > 0)
             {
                 held.Add(row);
             }
 
-            if (parents.Find(static each => each.IsRejected) is { } rejected)
+            if (dependencies.Find(static each => each.IsRejected) is { } rejected)
             {
                 await table.BlockDependentAsync(row, rejected.Position, cancellationToken);
             }
@@ -46,7 +46,8 @@ internal static class OutboxDependencies
         return held;
     }
 
-    // Returns the IDs and order hashes that the parents' rows can have. The job BATCH/ID is in the rows of its batch.
+    // Returns the IDs and order hashes that the dependencies' rows can have. The job BATCH/ID is in the rows of its
+    // batch.
     private static HashSet<string> ListNames(WaitTargets after, string space)
     {
         var batches = after.Jobs

@@ -11,7 +11,7 @@ internal sealed class OutboxOrder(SchedClient client, string space)
 {
     /// <summary>
     /// Splits a page into rounds, to be sent one after the other. A row comes in a later round than its
-    /// predecessors: the previous row of its ordered key, and its parents. Leaves out the rows that follow a row
+    /// predecessors: the previous row of its ordered key, and its dependencies. Leaves out the rows that follow a row
     /// outside the page, and marks them if that row was rejected.
     /// </summary>
     /// <exception cref="SchedException">The cluster is unavailable.</exception>

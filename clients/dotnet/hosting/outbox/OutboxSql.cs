@@ -47,8 +47,9 @@ internal sealed record OutboxSql
     private const string IsBlocking = $"(rejected IS NOT NULL AND (queue IS NULL OR ({IsRetryable})))";
 
     // Any rejected row blocks its dependents, which would otherwise wait for an older job with its ID. A blocker with
-    // another order hash can only be a parent. A dependent with the same hash is read again, and held back each time.
-    private const string IsRejectedParent = "(rejected IS NOT NULL AND (blocker.order_hash IS NULL "
+    // another order hash can only be a dependency. A dependent with the same hash is read again, and held back each
+    // time.
+    private const string IsRejectedDependency = "(rejected IS NOT NULL AND (blocker.order_hash IS NULL "
         + "OR sched_outbox.order_hash IS NULL OR blocker.order_hash <> sched_outbox.order_hash))";
 
     /// <summary>Creates the tables. Users can also run it manually; see docs/develop/outbox.md.</summary>
@@ -374,7 +375,7 @@ internal sealed record OutboxSql
     // A row is free again as soon as the rejected row that blocked it is deleted or retried.
     private string IsBlocked => $"""
         (blocked_by IS NOT NULL AND EXISTS (SELECT 1 FROM sched_outbox blocker {ReadHint}
-            WHERE blocker.position = sched_outbox.blocked_by AND ({IsBlocking} OR {IsRejectedParent})))
+            WHERE blocker.position = sched_outbox.blocked_by AND ({IsBlocking} OR {IsRejectedDependency})))
         """;
 
     /// <summary>
@@ -398,7 +399,7 @@ internal sealed record OutboxSql
     /// </summary>
     /// <param name="page">The positions of the page's rows, in ascending order.</param>
     /// <param name="names">The number of IDs and order hashes: the parameters <c>@name0</c> and so on.</param>
-    public string ReadParents(long[] page, int names)
+    public string ReadDependencies(long[] page, int names)
     {
         var list = string.Join(',', Enumerable.Range(0, names).Select(static i => $"@name{i}"));
         return $"""

@@ -28,8 +28,8 @@ internal sealed record OutboxRow(long Position, string Id, PreparedOperation Ope
     public IReadOnlyList<long> Predecessors { get; set; } = [];
 }
 
-/// <summary>A row that may create a parent of a later row's job.</summary>
-internal sealed record OutboxParent(long Position, string Id, string? OrderHash, bool IsRejected);
+/// <summary>A row that may create a dependency of a later row's job.</summary>
+internal sealed record OutboxDependency(long Position, string Id, string? OrderHash, bool IsRejected);
 
 /// <summary>The location of the outbox table, as resolved by a database connection.</summary>
 /// <param name="Server">The server name, as specified by the connection.</param>
@@ -139,25 +139,26 @@ internal sealed class OutboxTable(
             static row => (string)row[0], static row => (Number(row[1]), Number(row[2])), StringComparer.Ordinal);
     }
 
-    /// <summary>Runs <see cref="OutboxSql.ReadParents"/>.</summary>
-    public async Task<List<OutboxParent>> ReadParentsAsync(
+    /// <summary>Runs <see cref="OutboxSql.ReadDependencies"/>.</summary>
+    public async Task<List<OutboxDependency>> ReadDependenciesAsync(
         List<OutboxRow> page, IEnumerable<string> names, CancellationToken cancellationToken)
     {
-        var parents = new List<OutboxParent>();
+        var dependencies = new List<OutboxDependency>();
         foreach (var some in names.Chunk(MaxNamesPerQuery))
         {
             var rows = await QueryAsync(
-                _sql.ReadParents(PositionsOf(page), some.Length),
+                _sql.ReadDependencies(PositionsOf(page), some.Length),
                 cancellationToken,
                 [Namespace, .. some.Select(static (name, i) => ($"@name{i}", (object)name))]);
-            parents.AddRange(rows.Select(
-                static row => new OutboxParent(Number(row[0]), (string)row[1], row[2] as string, Number(row[3]) > 0)));
+            dependencies.AddRange(rows.Select(
+                static row =>
+                    new OutboxDependency(Number(row[0]), (string)row[1], row[2] as string, Number(row[3]) > 0)));
         }
 
-        return parents;
+        return dependencies;
     }
 
-    /// <summary>Marks a row as blocked by the rejected row of its parent.</summary>
+    /// <summary>Marks a row as blocked by the rejected row of its dependency.</summary>
     public Task BlockDependentAsync(OutboxRow row, long blocker, CancellationToken cancellationToken) => QueryAsync(
         OutboxSql.BlockDependent,
         cancellationToken,

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Sched.Sdk;
@@ -14,31 +13,11 @@ internal static class PayloadSerializer
 {
     public const string ContentType = "application/json";
 
-    private const string Guarded = "A trimmed or AOT-compiled application has no reflection by default.";
-
-    /// <summary>
-    /// Creates JSON options like ASP.NET Core's, but stricter: a missing required property is an error, so that a
-    /// renamed property does not silently become null. If reflection is disabled, the application must register its
-    /// message types.
-    /// </summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Guarded)]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = Guarded)]
-    public static JsonSerializerOptions NewOptions() => new(JsonSerializerDefaults.Web)
+    /// <summary>Creates the options that an application can add to.</summary>
+    public static JsonSerializerOptions NewOptions()
     {
-        TypeInfoResolver = JsonSerializer.IsReflectionEnabledByDefault
-            ? new DefaultJsonTypeInfoResolver()
-            : JsonTypeInfoResolver.Combine(),
-        Encoder = MinimalJsonEncoder.Instance,
-        IncludeFields = true,
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-    };
-
-    /// <summary>Creates the options of an application that has added nothing to them.</summary>
-    public static JsonSerializerOptions NewCompleteOptions()
-    {
-        var json = NewOptions();
-        Complete(json);
+        var json = CheckedJson.NewOptions();
+        json.Encoder = MinimalJsonEncoder.Instance;
         return json;
     }
 
@@ -60,7 +39,7 @@ internal static class PayloadSerializer
         var info = json.GetTypeInfo(type);
         try
         {
-            return WriteValue(message, info);
+            return CheckedJson.Write(message, info);
         }
         catch (Exception error) when (error is JsonException or NotSupportedException)
         {
@@ -68,25 +47,6 @@ internal static class PayloadSerializer
                 $"This {type.Name} cannot be a message, because it cannot be serialized as JSON: {error.Message}",
                 error);
         }
-    }
-
-    /// <summary>
-    /// Serializes a value and checks that it round-trips. This is done per value, because data loss can depend on the
-    /// content: a list without a setter loses nothing while it is empty.
-    /// </summary>
-    /// <exception cref="JsonException">The value would lose data.</exception>
-    public static byte[] WriteValue(object? value, JsonTypeInfo type)
-    {
-        var payload = JsonSerializer.SerializeToUtf8Bytes(value, type);
-        var again = JsonSerializer.SerializeToUtf8Bytes(JsonSerializer.Deserialize(payload, type), type);
-
-        // Fall back to a structural comparison, because dictionary entries may be reordered.
-        return again.AsSpan().SequenceEqual(payload)
-            || JsonElement.DeepEquals(JsonElement.Parse(again), JsonElement.Parse(payload))
-            ? payload
-            : throw new JsonException(
-                "It does not survive a JSON round trip. Each property needs a public setter, 'init', or a parameter "
-                + "of the constructor. Mark properties that may be dropped with [JsonIgnore].");
     }
 
     /// <exception cref="JobFailedException">The payload is not JSON, so no other build can read it either.</exception>
@@ -108,10 +68,10 @@ internal static class PayloadSerializer
         try
         {
             using var payload = Parse(job);
-            return (T)(ReadValue(payload.RootElement, json.GetTypeInfo(typeof(T)))
+            return (T)(CheckedJson.Read(payload.RootElement, json.GetTypeInfo(typeof(T)))
                 ?? throw new JsonException($"Expected a {typeof(T).Name}, but got null."));
         }
-        catch (Exception error) when (IsSerializerError(error))
+        catch (Exception error) when (CheckedJson.IsSerializerError(error))
         {
             throw new UnreadableMessageException(error);
         }
@@ -124,9 +84,9 @@ internal static class PayloadSerializer
     {
         try
         {
-            return WriteValue(result, type);
+            return CheckedJson.Write(result, type);
         }
-        catch (Exception error) when (IsSerializerError(error))
+        catch (Exception error) when (CheckedJson.IsSerializerError(error))
         {
             throw new JobFailedException(
                 $"The handler finished, but its {type.Type.Name} cannot be serialized as JSON: {error.Message}", error);
@@ -137,20 +97,8 @@ internal static class PayloadSerializer
     public static T ReadResult<T>(ReadOnlyMemory<byte> result, JsonSerializerOptions json)
     {
         using var document = JsonDocument.Parse(result);
-        return (T)ReadValue(document.RootElement, json.GetTypeInfo(typeof(T)))!;
+        return (T)CheckedJson.Read(document.RootElement, json.GetTypeInfo(typeof(T)))!;
     }
-
-    /// <exception cref="JsonException">This build cannot deserialize the value without losing data.</exception>
-    public static object? ReadValue(JsonElement sent, JsonTypeInfo type)
-    {
-        var value = sent.Deserialize(type);
-        RenamedPropertyDetector.Check(sent, type);
-        return value;
-    }
-
-    /// <summary>True for the exceptions that the serializer throws on a type mismatch or an unsupported type.</summary>
-    public static bool IsSerializerError(Exception error) =>
-        error is JsonException or NotSupportedException or InvalidOperationException;
 
     // Rejects instances of derived classes. Only the declared type's properties would be serialized, and the round-trip
     // check would not detect the loss.

@@ -18,6 +18,12 @@ public sealed record JobFilter
     /// <summary>Jobs of this batch. Default: all jobs.</summary>
     public string? Batch { get; init; }
 
+    /// <summary>The descendants of the job with this ID: its children, theirs, and so on. Default: all jobs.</summary>
+    public string? Parent { get; init; }
+
+    /// <summary>With <see cref="Parent"/>: only that job's own children. Default: false, all descendants.</summary>
+    public bool DirectChildren { get; init; }
+
     /// <summary>Jobs in any of these states. Default: all states.</summary>
     public IReadOnlyList<JobState> States { get; init; } = [];
 

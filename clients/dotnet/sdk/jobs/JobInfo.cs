@@ -53,7 +53,8 @@ public sealed class JobInfo(V1.Job message)
     public string UniqueKey => Proto.Spec.Unique?.Key ?? "";
 
     /// <summary>
-    /// The number of attempts used, including the current attempt. Snoozes, releases and rate limits do not count.
+    /// The number of attempts used, including the current attempt. Snoozes, releases and rate limits do not count. A
+    /// failure after progress, such as a finished step, counts as the first attempt.
     /// </summary>
     public int Attempts => Proto.Attempts;
 
@@ -184,12 +185,30 @@ public sealed class JobInfo(V1.Job message)
     public string Step => Proto.Step;
 
     /// <summary>
-    /// What the job is waiting for: its parents, or the targets of its suspension. Not set in list results.
+    /// What the job is waiting for: its dependencies, or the targets of its suspension. Not set in list results.
     /// </summary>
     public IReadOnlyList<AwaitedTarget> WaitsFor => Messages.ToAwaited(Proto.WaitsFor);
 
-    /// <summary>True if the handler waits for <see cref="WaitsFor"/>, at most until <see cref="DueAt"/>.</summary>
+    /// <summary>
+    /// True if the handler waits: for <see cref="WaitsFor"/>, at most until <see cref="DueAt"/>, or, without a due
+    /// time, for its children or for capacity.
+    /// </summary>
     public bool IsSuspended => Proto.Suspended;
+
+    /// <summary>The steps in the saved state, in the order in which they started. Not set in list results.</summary>
+    public IReadOnlyList<StepInfo> Steps => [.. Proto.Steps.Select(static step => new StepInfo(step))];
+
+    /// <summary>The job's parent and its place in a group; null if the job is not a child.</summary>
+    public ChildOrigin? ChildOf => Proto.ChildOf is { } origin ? new ChildOrigin(origin) : null;
+
+    /// <summary>
+    /// The job's last 100 groups of children, oldest first, while it can run again. Not set in list results.
+    /// </summary>
+    public IReadOnlyList<ChildGroupInfo> Children =>
+        [.. Proto.Children.Select(static group => new ChildGroupInfo(group))];
+
+    /// <summary>True if the job has submitted children. <see cref="JobFilter.Parent"/> finds them.</summary>
+    public bool HasChildren => Proto.HasChildren;
 
     /// <summary>The IDs of up to 100 jobs that are waiting for this job. Not set in list results.</summary>
     public IReadOnlyList<string> AwaitedBy => Proto.AwaitedBy;

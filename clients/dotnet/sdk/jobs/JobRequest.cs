@@ -5,13 +5,11 @@ namespace Sched.Sdk;
 /// <summary>A job to submit.</summary>
 public sealed record JobRequest
 {
-    private readonly JobContext? _parent;
-
     /// <summary>Clones the message, so that <c>with</c> does not modify the original.</summary>
     private JobRequest(JobRequest other)
     {
         Proto = other.Proto.Clone();
-        (Due, Delay, Content, _parent) = (other.Due, other.Delay, other.Content, other._parent);
+        (Due, Delay, Content) = (other.Due, other.Delay, other.Content);
     }
 
     /// <summary>
@@ -21,10 +19,10 @@ public sealed record JobRequest
     internal V1.JobSpec Proto { get; private init; } = new();
 
     /// <summary>
-    /// Whether the client must generate the job's ID. It never does for a job in a batch or a child, because a
-    /// restarted application would add that job again under a new ID. The cluster rejects such jobs without an ID.
+    /// Whether the client must generate the job's ID. It never does for a job in a batch, because a restarted
+    /// application would add that job again under a new ID. The cluster rejects such jobs without an ID.
     /// </summary>
-    internal bool NeedsGeneratedId => Proto.Id.Length == 0 && Proto.Batch.Length == 0 && Proto.ParentLease.Length == 0;
+    internal bool NeedsGeneratedId => Proto.Id.Length == 0 && Proto.Batch.Length == 0;
 
     /// <summary>The payload, stored as a ByteString so that record equality compares its content.</summary>
     private ByteString Content { get; init; } = ByteString.Empty;
@@ -48,7 +46,9 @@ public sealed record JobRequest
         init => Proto.Type = value;
     }
 
-    /// <summary>The job's queue. Default: <c>default</c>; for a follow-up, its parent's queue.</summary>
+    /// <summary>
+    /// The job's queue. Default: <c>default</c>; for a follow-up or a child, its predecessor's or parent's queue.
+    /// </summary>
     public string Queue
     {
         get => Proto.Queue.OrNull() ?? "default";
@@ -200,9 +200,9 @@ public sealed record JobRequest
     }
 
     /// <summary>
-    /// The job's parents: it starts only when they have succeeded, and reads their results with
-    /// <see cref="JobContext.GetParentsAsync"/>. They must exist, or come earlier in the same call. Not allowed in a
-    /// follow-up or a schedule. Default: none.
+    /// The job's dependencies: it starts only when they have succeeded, and reads their results with
+    /// <see cref="JobContext.GetDependenciesAsync"/>. They must exist, or come earlier in the same call. Not allowed in
+    /// a follow-up or a schedule. Default: none.
     /// </summary>
     public WaitTargets? After
     {
@@ -211,30 +211,19 @@ public sealed record JobRequest
     }
 
     /// <summary>
-    /// What happens if a parent in <see cref="After"/> does not succeed. Default: <see cref="ParentFailure.Wait"/>.
+    /// What happens if a dependency in <see cref="After"/> does not succeed. Default:
+    /// <see cref="DependencyFailure.Wait"/>.
     /// </summary>
-    public ParentFailure? OnParentFailure
+    public DependencyFailure? OnDependencyFailure
     {
-        get => Messages.ToParentFailure(Proto.After);
+        get => Messages.ToDependencyFailure(Proto.After);
         init
         {
             if (value is not null || Proto.After is not null)
             {
-                (Proto.After ??= new V1.Dependencies()).OnFailure = Messages.ToParentFailure(value);
+                (Proto.After ??= new V1.Dependencies()).OnFailure = Messages.ToDependencyFailure(value);
             }
         }
-    }
-
-    /// <summary>
-    /// Makes this job a child of a running job. <see cref="Id"/> is then required and is the child's name, from which
-    /// the cluster derives the ID that the submission returns. While the parent can run again, a repeated name returns
-    /// the first job, regardless of its content. Not allowed in a batch, a follow-up, a schedule or the outbox.
-    /// Default: none.
-    /// </summary>
-    public JobContext? ChildOf
-    {
-        get => _parent;
-        init => (_parent, Proto.ParentLease) = (value, value?.LeaseHandle ?? "");
     }
 
     internal bool IsTooDeep => Wire.Api.Nesting.IsTooDeep(Proto);

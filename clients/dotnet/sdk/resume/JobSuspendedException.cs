@@ -1,8 +1,8 @@
 namespace Sched.Sdk;
 
 /// <summary>
-/// Ends a handler whose job was suspended; see <see cref="JobContext.SuspendAsync"/>. It is not a failure, so let it
-/// propagate.
+/// Ends a handler whose job was suspended, because it waits for children, other jobs or capacity. It is not a failure,
+/// so let it propagate. A handler that catches it cannot run further steps, and its result is ignored.
 /// </summary>
 public sealed class JobSuspendedException : OperationCanceledException
 {

@@ -1,9 +1,11 @@
 using System.Globalization;
 using Google.Protobuf;
+using Grpc.Core;
+using V1Workers = Sched.V1.WorkerService.WorkerServiceClient;
 
 namespace Sched.Sdk;
 
-/// <content>Saved state, suspension, and the outcomes of awaited jobs.</content>
+/// <content>The requests that a handler makes with its lease: saves, suspensions, and reads of awaited jobs.</content>
 public sealed partial class JobContext
 {
     private volatile bool _isSuspended;
@@ -12,10 +14,10 @@ public sealed partial class JobContext
     /// <summary>
     /// The value that an earlier attempt saved last; empty if there is none. This attempt's saves do not change it.
     /// </summary>
-    public ReadOnlyMemory<byte> SavedState => _message?.SavedState.Memory ?? default;
+    internal ReadOnlyMemory<byte> SavedState => _message?.SavedState.Memory ?? default;
 
     /// <summary>The step that was saved with <see cref="SavedState"/>; empty if there is none.</summary>
-    public string SavedStep => _message?.Step ?? "";
+    internal string SavedStep => _message?.Step ?? "";
 
     /// <summary>The number of the lease's last save before it was redelivered; 0 if there is none.</summary>
     internal long SaveNumber => _message?.SaveNumber ?? 0;
@@ -35,94 +37,15 @@ public sealed partial class JobContext
         string.Create(CultureInfo.InvariantCulture, $"{Lease?.Holder?.Session}.{FencingToken}.{SequenceNumber}");
 
     /// <summary>
-    /// Saves a value that every later attempt receives as <see cref="SavedState"/>. When the task completes, the value
-    /// is on disk on a majority of the nodes. The request is retried until the handler is asked to stop, and is sent
-    /// once even if the handler's token is already cancelled. Commit the work that the value describes first.
+    /// Adds a check that runs before this attempt records a step, saves a cursor, waits or runs children, and rejects
+    /// that by throwing. Use it to detect uncommitted work, which a later attempt would skip. Call it before the first
+    /// step.
     /// </summary>
-    /// <param name="state">The value, up to 4 KiB. It replaces the previous value.</param>
-    /// <param name="step">The name of the current step, for display. Up to 128 characters. Default: empty.</param>
-    /// <param name="cancellationToken">Stops waiting for the response. The value may still be saved.</param>
-    /// <exception cref="OperationCanceledException">
-    /// The handler must stop; see <see cref="StopReason"/>. A worker that is shutting down stops the handler after a
-    /// successful save, and releases the job without using an attempt.
-    /// </exception>
-    /// <exception cref="SchedException">
-    /// <see cref="ErrorReasons.InvalidField"/>; <see cref="ErrorReasons.QuotaExceeded"/>;
-    /// <see cref="ErrorReasons.InvalidState"/>: the job has only one attempt.
-    /// </exception>
-    public async Task SaveStateAsync(
-        ReadOnlyMemory<byte> state, string step = "", CancellationToken cancellationToken = default)
-    {
-        _saveChecks?.Invoke();
-        await SendSaveAsync(NewSaveRequest(state, step), UnlessStopping(cancellationToken));
-    }
-
-    /// <summary>
-    /// Adds a check that runs before each save and suspension of this attempt, and rejects it by throwing. Use it to
-    /// detect uncommitted work, which a later attempt would skip. Call it before the first save.
-    /// </summary>
-    /// <param name="check">The check. Its exception reaches the caller of the save.</param>
+    /// <param name="check">The check. Its exception reaches the handler.</param>
     public void AddSaveCheck(Action check)
     {
         ArgumentNullException.ThrowIfNull(check);
         _saveChecks += check;
-    }
-
-    /// <summary>
-    /// Saves a value like <see cref="SaveStateAsync"/>, frees the slot, and ends the handler by throwing. The handler
-    /// starts again from its beginning when all targets have finished, successfully or not, or after the timeout. It
-    /// can then call <see cref="GetWaitOutcomeAsync"/>. A suspension lasts at least 1 s and uses no attempt. A job can
-    /// be suspended 1,000 times. The handler's token is cancelled with <see cref="Sdk.StopReason.Suspended"/>.
-    /// </summary>
-    /// <param name="state">The value, up to 4 KiB. It replaces the previous value.</param>
-    /// <param name="targets">What to wait for. The worker's API token must be allowed to read the results.</param>
-    /// <param name="timeout">When the job starts again at the latest, 1 s to 30 days. Default: 1 day.</param>
-    /// <param name="step">The name of the current step, for display. Up to 128 characters. Default: empty.</param>
-    /// <param name="cancellationToken">Prevents further retries. The job may still be suspended.</param>
-    /// <exception cref="JobSuspendedException">The job was suspended. The handler's result is ignored.</exception>
-    /// <exception cref="OperationCanceledException">The handler must stop; see <see cref="StopReason"/>.</exception>
-    /// <exception cref="SchedException">
-    /// As for a save, or <see cref="ErrorReasons.JobNotFound"/>, <see cref="ErrorReasons.BatchNotFound"/>,
-    /// <see cref="ErrorReasons.DependencyCycle"/> or <see cref="ErrorReasons.LimitReached"/>. Nothing was saved.
-    /// </exception>
-    public async Task SuspendAsync(
-        ReadOnlyMemory<byte> state,
-        WaitTargets targets,
-        TimeSpan? timeout = null,
-        string step = "",
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(targets);
-        _saveChecks?.Invoke();
-        var request = NewSaveRequest(state, step);
-        request.Wait = new V1.Suspension
-        {
-            Jobs = { targets.Jobs },
-            Batches = { targets.Batches },
-            Timeout = Messages.ToDuration(timeout),
-        };
-        if (!IsSuspended && Lease is { Holder.Worker: { } worker } lease)
-        {
-            // The cluster rejects output after the lease has ended.
-            await WhenOutputIsKeptAsync();
-            _output?.Reopen();
-            var isSuspended = await worker.SaveAsync(lease, request, UnlessStopping(cancellationToken));
-
-            // The token is cancelled in both cases, but a suspension has its own exception.
-            await ThrowWhenStoppedAsync(lease).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext
-                | (isSuspended ? ConfigureAwaitOptions.SuppressThrowing : ConfigureAwaitOptions.None));
-        }
-
-        throw new JobSuspendedException(Id);
-    }
-
-    /// <summary>Reads the outcomes and results of the last suspension's targets. There are none before it.</summary>
-    /// <param name="cancellationToken">Cancels the request.</param>
-    /// <exception cref="OperationCanceledException">The handler must stop; see <see cref="StopReason"/>.</exception>
-    public async Task<WaitOutcome> GetWaitOutcomeAsync(CancellationToken cancellationToken = default)
-    {
-        var awaited = await ListAwaitedAsync(cancellationToken);
-        return new WaitOutcome(Messages.ToAwaited(awaited.Targets), awaited.TimedOut);
     }
 
     /// <summary>
@@ -131,29 +54,113 @@ public sealed partial class JobContext
     /// </summary>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="OperationCanceledException">The handler must stop; see <see cref="StopReason"/>.</exception>
-    public async Task<IReadOnlyList<AwaitedTarget>> GetParentsAsync(CancellationToken cancellationToken = default) =>
-        Messages.ToAwaited((await ListAwaitedAsync(cancellationToken)).Parents);
+    public async Task<IReadOnlyList<AwaitedTarget>> GetDependenciesAsync(
+        CancellationToken cancellationToken = default) =>
+        Messages.ToAwaited((await ListAwaitedAsync(cancellationToken)).Dependencies);
 
-    /// <summary>Saves a value that claims no new work, and ignores a failure.</summary>
-    internal async Task TrySaveStateAsync(ReadOnlyMemory<byte> state, string step)
+    /// <summary>
+    /// Saves a raw value that every later attempt receives as <see cref="SavedState"/>. The request is retried until
+    /// the handler is asked to stop, and is sent once even if the handler's token is already cancelled.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">
+    /// The handler must stop; see <see cref="StopReason"/>. A worker that is shutting down stops the handler after a
+    /// successful save, and releases the job without using an attempt.
+    /// </exception>
+    /// <exception cref="SchedException">The cluster rejected the save.</exception>
+    internal async Task SaveStateAsync(
+        ReadOnlyMemory<byte> state, string step = "", CancellationToken cancellationToken = default)
     {
-        try
-        {
-            await SendSaveAsync(NewSaveRequest(state, step), CancellationToken.None);
-        }
-        catch (Exception error) when (error is SchedException or OperationCanceledException)
-        {
-            // The caller has a more important error to report.
-        }
+        RunSaveChecks();
+        await SendSaveAsync(NewSaveRequest(state, step), UnlessStopping(cancellationToken));
     }
 
-    // The token is cancelled by another task. Waiting for it lets the handler's catch blocks rely on it.
-    private static Task ThrowWhenStoppedAsync(Lease lease) => Task.Delay(Timeout.Infinite, lease.Stop.Token);
+    /// <summary>Saves the state of the steps. A rejection ends the attempt, which has already used the state.</summary>
+    internal async Task SaveStepsAsync(
+        SavedSteps state, string step, bool isProgress, CancellationToken cancellationToken)
+    {
+        var request = NewSaveRequest(state.ToJson(), step);
+        request.WithoutProgress = !isProgress;
+        try
+        {
+            await SendSaveAsync(request, cancellationToken);
+        }
+        catch (SchedException error)
+        {
+            var isPermanent = error.Reason is ErrorReasons.InvalidState or ErrorReasons.InvalidField;
+            throw EndWith(
+                error,
+                isPermanent ? JobResult.Fail($"{error.Reason}: Step '{step}' cannot be saved. {error.Message}") : null);
+        }
 
-    private Task ThrowIfStoppedAsync() =>
-        StopReason == StopReason.None ? Task.CompletedTask
-        : Lease is { } lease ? ThrowWhenStoppedAsync(lease)
-        : Task.FromCanceled(new CancellationToken(canceled: true));
+        await ReleaseIfRequestedAsync(isProgress ? request.State.ToStringUtf8() : null);
+    }
+
+    /// <summary>Saves a raw value and suspends the job until the targets have finished. It always throws.</summary>
+    /// <exception cref="JobSuspendedException">The job was suspended. The handler's result is ignored.</exception>
+    /// <exception cref="OperationCanceledException">The handler must stop; see <see cref="StopReason"/>.</exception>
+    /// <exception cref="SchedException">The cluster rejected the suspension, and saved nothing.</exception>
+    internal async Task<WaitOutcome> SuspendAsync(
+        ReadOnlyMemory<byte> state,
+        WaitTargets targets,
+        TimeSpan? timeout = null,
+        string step = "",
+        CancellationToken cancellationToken = default)
+    {
+        var request = NewSaveRequest(state, step);
+        request.Wait = new V1.Suspension
+        {
+            Jobs = { targets.Jobs },
+            Batches = { targets.Batches },
+            Timeout = Messages.ToDuration(timeout),
+        };
+        await PrepareSuspensionAsync();
+        if (!IsSuspended && Lease is { Holder.Worker: { } worker } lease)
+        {
+            await worker.SaveAsync(lease, request, UnlessStopping(cancellationToken));
+            throw await WhenStoppedAsync();
+        }
+
+        throw EndWith(new JobSuspendedException(Id));
+    }
+
+    /// <summary>Reads the outcomes and results of the last suspension's targets. There are none before it.</summary>
+    internal async Task<WaitOutcome> GetWaitOutcomeAsync(CancellationToken cancellationToken = default)
+    {
+        var awaited = await ListAwaitedAsync(cancellationToken);
+        return new WaitOutcome(Messages.ToAwaited(awaited.Targets), awaited.TimedOut);
+    }
+
+    /// <summary>Sends a request for a group of children, and throws if it has suspended the job.</summary>
+    internal async Task<V1.RunChildrenResponse> SendChildrenAsync(
+        V1.RunChildrenRequest request, CancellationToken cancellationToken)
+    {
+        if (Lease is { Holder.Worker: { } worker } lease)
+        {
+            return await worker.RunChildrenAsync(lease, request, cancellationToken) ?? throw await WhenStoppedAsync();
+        }
+
+        return request.Count == 0
+            ? new V1.RunChildrenResponse { State = V1.ChildrenState.ChildrenFinished }
+            : throw EndWith(new JobSuspendedException(Id));
+    }
+
+    /// <summary>Makes a request that changes nothing. In a context for a test, the response is empty.</summary>
+    internal async Task<T> CallAsync<T>(
+        Func<V1Workers, CallOptions, AsyncUnaryCall<T>> start, CancellationToken cancellationToken)
+        where T : class, new() => Lease is { Holder.Worker: { } worker } lease
+            ? await worker.CallAsync(lease, start, cancellationToken).WaitAsync(cancellationToken)
+                ?? throw await WhenStoppedAsync()
+            : new T();
+
+    internal void RunSaveChecks() => _saveChecks?.Invoke();
+
+    /// <summary>Runs the save checks, and uploads the output, which the cluster rejects after the lease.</summary>
+    internal async Task PrepareSuspensionAsync()
+    {
+        RunSaveChecks();
+        await WhenOutputIsKeptAsync();
+        _output?.Reopen();
+    }
 
     // A stop must not prevent the save of finished work. The worker ends its retries by itself.
     private CancellationToken UnlessStopping(CancellationToken token) =>
@@ -170,29 +177,20 @@ public sealed partial class JobContext
             throw new JobSuspendedException(Id);
         }
 
-        if (Lease is { Holder.Worker: { } worker } lease)
+        if (Lease is { Holder.Worker: { } worker } lease
+            && (!await worker.SaveAsync(lease, request, cancellationToken).WaitAsync(cancellationToken)
+                || StopReason != StopReason.None))
         {
-            var mayContinue = await worker.SaveAsync(lease, request, cancellationToken).WaitAsync(cancellationToken);
-            await (mayContinue ? ThrowIfStoppedAsync() : ThrowWhenStoppedAsync(lease));
+            throw await WhenStoppedAsync();
         }
     }
 
     private V1.SaveStateRequest NewSaveRequest(ReadOnlyMemory<byte> state, string step) =>
         new() { Lease = LeaseHandle, State = ByteString.CopyFrom(state.Span), Step = step };
 
-    private async Task<V1.ListAwaitedResponse> ListAwaitedAsync(CancellationToken cancellationToken)
+    private Task<V1.ListAwaitedResponse> ListAwaitedAsync(CancellationToken cancellationToken)
     {
-        if (Lease is not { Holder.Worker: { } worker } lease)
-        {
-            return new V1.ListAwaitedResponse();
-        }
-
-        var response = await worker.ListAwaitedAsync(lease, cancellationToken).WaitAsync(cancellationToken);
-        if (response is null)
-        {
-            await ThrowWhenStoppedAsync(lease);
-        }
-
-        return response!;
+        var request = new V1.ListAwaitedRequest { Lease = LeaseHandle };
+        return CallAsync((workers, options) => workers.ListAwaitedAsync(request, options), cancellationToken);
     }
 }

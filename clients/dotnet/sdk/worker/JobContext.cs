@@ -85,10 +85,10 @@ public sealed partial class JobContext
     /// <summary>
     /// For a continuation (<see cref="JobRequest.OnSuccess"/>): the result of the job that it follows. Otherwise empty.
     /// </summary>
-    public ReadOnlyMemory<byte> ParentResult => _message?.ParentResult.Memory ?? default;
+    public ReadOnlyMemory<byte> PredecessorResult => _message?.ParentResult.Memory ?? default;
 
-    /// <summary>True if <see cref="ParentResult"/> is only the start of a result that exceeded its limit.</summary>
-    public bool IsParentResultTruncated => _message is { ParentResultTruncated: true };
+    /// <summary>True if <see cref="PredecessorResult"/> is only the start of a longer result.</summary>
+    public bool IsPredecessorResultTruncated => _message is { ParentResultTruncated: true };
 
     /// <summary>The submitted labels.</summary>
     public IReadOnlyDictionary<string, string> Labels => Proto.Labels.AsReadOnly();
@@ -161,8 +161,8 @@ public sealed partial class JobContext
 
     /// <summary>
     /// Creates a context for testing a handler: <c>await handler.RunAsync(order, JobContext.ForTest(),
-    /// cancellationToken)</c>. Its saves succeed, its suspensions throw <see cref="JobSuspendedException"/>, and it has
-    /// no parents or wait targets.
+    /// cancellationToken)</c>. Its steps run and their saves succeed. A wait or a group with children throws
+    /// <see cref="JobSuspendedException"/>, and it has no dependencies.
     /// </summary>
     /// <param name="attempt">
     /// The attempt number, starting at 1. It is also used as the <see cref="FencingToken"/>.
@@ -174,7 +174,7 @@ public sealed partial class JobContext
     /// </param>
     /// <param name="stopReason">The simulated reason for cancelling the handler. Default: none.</param>
     /// <param name="headers">The headers. Default: none.</param>
-    /// <param name="savedState">The value that an earlier attempt saved. Default: empty.</param>
+    /// <param name="savedState">The <see cref="JobInfo.SavedState"/> to resume from. Default: empty.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="attempt"/> is less than 1.</exception>
     public static JobContext ForTest(
         int attempt = 1,

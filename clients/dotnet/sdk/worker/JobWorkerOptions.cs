@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json;
 using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Sched.Wire.Api;
@@ -108,10 +109,17 @@ public sealed record JobWorkerOptions
     public bool IgnoreIsolation { get; init; }
 
     /// <summary>
-    /// Whether the handlers read <see cref="JobContext.SavedState"/>. If false, the worker gets no job that has saved
-    /// state, so its handlers should not save. Default: true.
+    /// Whether the handlers can resume jobs. If false, the worker gets no job that has saved state, so its handlers
+    /// should not use steps. Default: true.
     /// </summary>
     public bool ReadsSavedState { get; init; } = true;
+
+    /// <summary>
+    /// The JSON options for the values of steps, for cursors, and for the results of children. They become read-only.
+    /// With Native AOT, pass the <c>Options</c> of a <c>JsonSerializerContext</c> that lists these types. Default:
+    /// based on ASP.NET Core's options.
+    /// </summary>
+    public JsonSerializerOptions Json { get; init => field = Freeze(value); } = DefaultJson;
 
     /// <summary>The worker's display name. Default: machine name and process ID.</summary>
     public string Name { get; init; } = $"{Environment.MachineName}/{Environment.ProcessId}";
@@ -135,6 +143,13 @@ public sealed record JobWorkerOptions
     /// <summary>The time provider for clocks and timers. Default: the system clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
+    internal static JsonSerializerOptions DefaultJson { get; } = Freeze(CheckedJson.NewOptions());
+
+    /// <summary>
+    /// Lets a test release a job after a save or an empty group. It receives a text that identifies that point.
+    /// </summary>
+    internal Func<JobContext, string, bool>? ResumesAt { get; init; }
+
     /// <summary>Creates the call invoker for an endpoint. If null, a gRPC channel is used.</summary>
     internal Func<string, CallInvoker>? Connect { get; init; }
 
@@ -151,4 +166,13 @@ public sealed record JobWorkerOptions
 
     /// <summary>Runs the handlers.</summary>
     internal TaskScheduler HandlerScheduler { get; init; } = TaskScheduler.Default;
+
+    // Mutable options rebuild the type metadata on every call.
+    private static JsonSerializerOptions Freeze(JsonSerializerOptions json)
+    {
+        ArgumentNullException.ThrowIfNull(json);
+        json.TypeInfoResolver ??= DefaultJson.TypeInfoResolver;
+        json.MakeReadOnly();
+        return json;
+    }
 }

@@ -18,8 +18,8 @@ public enum StopReason
     LeaseLost,
 
     /// <summary>
-    /// The worker is shutting down, and the handler has saved its state or <see cref="JobWorkerOptions.StopTimeout"/>
-    /// has elapsed.
+    /// The worker is shutting down, and the handler has reached a step, a save or a group of children, or
+    /// <see cref="JobWorkerOptions.StopTimeout"/> has elapsed.
     /// </summary>
     WorkerStopping,
 
@@ -29,6 +29,6 @@ public enum StopReason
     /// </summary>
     RunTimeout,
 
-    /// <summary>The handler has suspended the job, which ended the lease. Its result is ignored.</summary>
+    /// <summary>The job is suspended, which ended the lease. The handler's result is ignored.</summary>
     Suspended,
 }

@@ -177,7 +177,7 @@ internal static class HostingEntryPoints
             Then = job.OnSuccess is { } next ? [next] : [],
             OnDead = job.OnDead,
             After = job.After,
-            OnParentFailure = job.OnParentFailure,
+            OnDependencyFailure = job.OnDependencyFailure,
         };
     }
 
@@ -235,7 +235,7 @@ internal static class HostingEntryPoints
             Due = job.Due,
             Batch = job.Batch,
             After = job.After,
-            OnParentFailure = job.OnParentFailure,
+            OnDependencyFailure = job.OnDependencyFailure,
         };
         await jobs.PutScheduleAsync(option.Path, schedule.Times, message, options, Stop);
         return option.Path;

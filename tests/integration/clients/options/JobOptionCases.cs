@@ -11,10 +11,10 @@ internal static class JobOptionCases
     public const string Batch = "open";
 
     /// <summary>A closed batch that exists in every test namespace.</summary>
-    public const string ParentBatch = "closed";
+    public const string DependencyBatch = "closed";
 
     /// <summary>The ID of a job that exists in every test namespace.</summary>
-    public const string ParentJob = "parent";
+    public const string DependencyJob = "earlier";
 
     public static DateTimeOffset Future { get; } = new(2040, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -68,13 +68,17 @@ internal static class JobOptionCases
         new("runbook", """{"runbook": "wiki/job"}""", "--runbook wiki/job", job => job with { Runbook = "wiki/job" }),
         new("batch", """{"batch": "open", "id": "member"}""", "--batch open --id member",
             job => job with { Batch = Batch, Id = "member" }),
-        new("after.jobs", """{"after": {"jobs": ["parent"]}}""", "--after parent",
-            job => job with { After = WaitTargets.ForJobs(ParentJob) }),
+        new("after.jobs", """{"after": {"jobs": ["earlier"]}}""", "--after earlier",
+            job => job with { After = WaitTargets.ForJobs(DependencyJob) }),
         new("after.batches", """{"after": {"batches": ["closed"]}}""", "--after-batch closed",
-            job => job with { After = WaitTargets.ForBatch(ParentBatch) }),
-        new("after.on_failure", """{"after": {"jobs": ["parent"], "on_failure": "RUN"}}""",
-            "--after parent --on-parent-failure run",
-            job => job with { After = WaitTargets.ForJobs(ParentJob), OnParentFailure = ParentFailure.Run }),
+            job => job with { After = WaitTargets.ForBatch(DependencyBatch) }),
+        new("after.on_failure", """{"after": {"jobs": ["earlier"], "on_failure": "RUN"}}""",
+            "--after earlier --on-dependency-failure run",
+            job => job with
+            {
+                After = WaitTargets.ForJobs(DependencyJob),
+                OnDependencyFailure = DependencyFailure.Run,
+            }),
 
         Invalid("unknown option", """{"dealy": "5m"}""", "--dealy 5m", null),
         Invalid("unknown nested option", """{"retry": {"attempts": 3}}""", null, null),
@@ -87,9 +91,8 @@ internal static class JobOptionCases
         Invalid(
             "pauses and backoff", """{"retry": {"delays": "1h", "backoff": "2h"}}""", "--retry-delays 1h --backoff 2h",
             job => job with { Retry = new() { Delays = [Hours(1)], Backoff = Hours(2) } }),
-        Invalid("no parents", """{"after": {"on_failure": "RUN"}}""", "--on-parent-failure run",
-            job => job with { OnParentFailure = ParentFailure.Run }),
-        Invalid("child without a name", """{"parent_lease": "lease"}""", null, null),
+        Invalid("no dependencies", """{"after": {"on_failure": "RUN"}}""", "--on-dependency-failure run",
+            job => job with { OnDependencyFailure = DependencyFailure.Run }),
         Invalid("header twice", """{"headers": {"h": ["a", "b"]}}""", "--header h=a --header h=b", null),
     ];
 

@@ -46,10 +46,10 @@ internal sealed class OptionFixture : IAsyncDisposable
         await new V1.QueueService.QueueServiceClient(context.Client.Invoker).PutNamespaceAsync(
             new() { Name = context.Client.Namespace }, cancellationToken: Stop);
         await context.Client.Batches.OpenAsync(JobOptionCases.Batch, cancellationToken: Stop);
-        await context.Client.Batches.OpenAsync(JobOptionCases.ParentBatch, cancellationToken: Stop);
-        await context.Client.Batches.CloseAsync(JobOptionCases.ParentBatch, Stop);
+        await context.Client.Batches.OpenAsync(JobOptionCases.DependencyBatch, cancellationToken: Stop);
+        await context.Client.Batches.CloseAsync(JobOptionCases.DependencyBatch, Stop);
         await context.Client.SubmitAsync(
-            new JobRequest { Type = "parent", Id = JobOptionCases.ParentJob, Queue = "parents" }, Stop);
+            new JobRequest { Type = "earlier", Id = JobOptionCases.DependencyJob, Queue = "dependencies" }, Stop);
         await context.Client.Calendars.PutAsync(new() { Name = "holidays", Weekend = [] }, Stop);
         return context;
     }

@@ -35,10 +35,10 @@ public sealed class OptionTests(OneNode node)
         CheckAsync(OfSchedules.Single(each => each.Name == place), ScheduleOptionCases.All, Requested);
 
     // Checking the schedule cases is enough, because they include all the job cases. ScheduleSetTests covers the
-    // fields that ApplyScheduleSet fills in. A child needs a running parent, so ConformanceTests covers it.
+    // fields that ApplyScheduleSet fills in.
     [Fact]
     public void Every_protocol_field_has_a_case() => Assert.Equal(
-        PathsOf(V1.ScheduleSpec.Descriptor).Except(["set", "build", "job.parent_lease"]).Order(),
+        PathsOf(V1.ScheduleSpec.Descriptor).Except(["set", "build"]).Order(),
         ScheduleOptionCases.All.Where(static option => !option.IsInvalid).Select(static option => option.Path).Order());
 
     [Fact]

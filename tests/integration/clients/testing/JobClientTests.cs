@@ -86,7 +86,7 @@ public sealed partial class JobClientTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_continuation_reads_the_typed_result_of_its_parent()
+    public async Task A_continuation_reads_the_typed_result_of_its_predecessor()
     {
         await Jobs.EnqueueAsync(new Quote(3_000), new() { Then = [new Invoice()] }, Cancelled);
         await _sched.RunDueAsync();
@@ -307,7 +307,7 @@ public sealed partial class JobClientTests : IAsyncLifetime
     {
         public Task RunAsync(Invoice message, JobContext job, CancellationToken cancellationToken)
         {
-            journal.Note($"invoice {job.GetParentResult<Price>().Total}", job);
+            journal.Note($"invoice {job.GetPredecessorResult<Price>().Total}", job);
             return Task.CompletedTask;
         }
     }

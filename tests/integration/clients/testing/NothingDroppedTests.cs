@@ -52,18 +52,26 @@ public sealed class NothingDroppedTests : IDisposable
     }
 
     [Fact]
-    public async Task A_save_or_a_suspension_with_unsaved_operations_is_rejected()
+    public async Task A_step_a_cursor_a_wait_or_children_with_unsaved_operations_is_rejected()
     {
         var application = _notes.NewApplication();
         application.Services.Configure<SchedOptions>(options => options.OnRun(async (job, services, next) =>
         {
             var operations = new List<OutboxOperation>();
             services.GetRequiredService<IJobClient>().RecordTo(operations.Add).Enqueue(new Countdown(0));
-            await Assert.ThrowsAsync<InvalidOperationException>(
-                () => job.SaveStateAsync(default, "", TestContext.Current.CancellationToken));
-            await Assert.ThrowsAsync<InvalidOperationException>(
-                () => job.SuspendAsync(
-                    default, WaitTargets.ForJobs("child"), null, "", TestContext.Current.CancellationToken));
+            var stop = TestContext.Current.CancellationToken;
+            Func<Task>[] calls =
+            [
+                () => job.StepAsync("a", static () => 1, stop),
+                () => job.StepAsync("a", token => job.SaveCursorAsync(1, token), stop),
+                () => job.StepAsync("a", token => job.WaitForAsync(WaitTargets.ForJobs("other"), null, token), stop),
+                () => job.RunChildrenAsync("a", [new Countdown(0)], stop),
+            ];
+            foreach (var call in calls)
+            {
+                await Assert.ThrowsAsync<InvalidOperationException>(call);
+            }
+
             operations[0].AllowUnsaved();
             await next();
         }));

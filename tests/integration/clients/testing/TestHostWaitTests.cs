@@ -23,7 +23,7 @@ public sealed class TestHostWaitTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         var application = Host.CreateEmptyApplicationBuilder(new());
-        application.AddSched(new JobCatalog().Add<Counter, Increment, int>().Add<Counter, AwaitChild, int>(), sched =>
+        application.AddSched(new JobCatalog().Add<Counter, Increment, int>().Add<Counter, AwaitOther, int>(), sched =>
         {
             sched.Slots = 1;
             sched.Outbox = _ => new SqliteConnection(_database);
@@ -35,7 +35,7 @@ public sealed class TestHostWaitTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _sched.DisposeAsync();
 
     [Fact]
-    public async Task A_dependent_from_the_outbox_is_held_until_its_parent_has_run_and_reads_its_result()
+    public async Task A_dependent_from_the_outbox_is_held_until_its_dependency_has_run_and_reads_its_result()
     {
         await using var connection = new SqliteConnection(_database);
         await connection.OpenAsync(Cancelled);
@@ -58,40 +58,42 @@ public sealed class TestHostWaitTests : IAsyncLifetime
     [Theory]
     [InlineData(1, 1)]
     [InlineData(3, -1)]
-    public async Task A_suspended_job_resumes_after_its_child_or_its_timeout(int childHours, int expected)
+    public async Task A_suspended_job_resumes_after_its_target_or_its_timeout(int targetHours, int expected)
     {
-        var parent = await Jobs.EnqueueAsync(new AwaitChild(childHours), Cancelled);
+        var waiter = await Jobs.EnqueueAsync(new AwaitOther(targetHours), Cancelled);
         await _sched.RunDueAsync();
-        var suspended = await Jobs.GetAsync(parent.Id, Cancelled);
+        var suspended = await Jobs.GetAsync(waiter.Id, Cancelled);
         Assert.Equal((true, "wait", 0), (suspended.IsSuspended, suspended.Step, suspended.Attempts));
 
         await _sched.AdvanceAsync(2.5 * Hour);
 
-        Assert.Equal(JobState.Succeeded, (await Jobs.GetAsync(parent.Id, Cancelled)).State);
-        Assert.Equal(expected, await Jobs.GetResultAsync<int>(parent.Id, Cancelled));
+        Assert.Equal(JobState.Succeeded, (await Jobs.GetAsync(waiter.Id, Cancelled)).State);
+        Assert.Equal(expected, await Jobs.GetResultAsync<int>(waiter.Id, Cancelled));
     }
 
     private sealed record Increment : IReturns<int>;
 
-    private sealed record AwaitChild(int Hours) : IReturns<int>;
+    private sealed record AwaitOther(int Hours) : IReturns<int>;
 
-    private sealed class Counter(IJobClient jobs) : IJob<Increment, int>, IJob<AwaitChild, int>
+    private sealed class Counter(IJobClient jobs) : IJob<Increment, int>, IJob<AwaitOther, int>
     {
         public async Task<int> RunAsync(Increment message, JobContext job, CancellationToken cancellationToken) =>
-            1 + (await job.GetParentsAsync(cancellationToken)).Sum(parent => parent.GetResult<int>(job));
+            1 + (await job.GetDependenciesAsync(cancellationToken)).Sum(each => each.GetResult<int>(job));
 
-        public async Task<int> RunAsync(AwaitChild message, JobContext job, CancellationToken cancellationToken)
+        public async Task<int> RunAsync(AwaitOther message, JobContext job, CancellationToken cancellationToken)
         {
-            if (job.SavedState.IsEmpty)
-            {
-                var options = new JobOptions { ChildOf = job, Id = "child", Delay = message.Hours * Hour };
-                var child = await jobs.EnqueueAsync(new Increment(), options, cancellationToken);
-                await job.SuspendAsync(
-                    "1"u8.ToArray(), WaitTargets.ForJobs(child.Id), 2 * Hour, "wait", cancellationToken);
-            }
-
-            var outcome = await job.GetWaitOutcomeAsync(cancellationToken);
-            return outcome.HasTimedOut ? -1 : outcome.Targets[0].GetResult<int>(job);
+            var options = new JobOptions { Delay = message.Hours * Hour };
+            var id = await job.StepAsync(
+                "submit",
+                async stop => (await jobs.EnqueueAsync(new Increment(), options, stop)).Id,
+                cancellationToken);
+            return await job.StepAsync(
+                "wait",
+                async stop => await job.WaitForAsync(WaitTargets.ForJobs(id), 2 * Hour, stop)
+                    is { HasTimedOut: false } outcome
+                    ? outcome.Targets[0].GetResult<int>(job)
+                    : -1,
+                cancellationToken);
         }
     }
 }

@@ -204,7 +204,7 @@ public sealed class HostingTests
             application, () => jobs.EnqueueAsync(new OrderPlaced(7), new() { Then = [new Greeting("a")] }));
         Assert.Equal("acme", job.Headers["tenant"]);
 
-        // The follow-up inherits its parent's headers unless it has its own.
+        // The follow-up inherits its predecessor's headers unless it has its own.
         Assert.Empty(job.OnSuccess.Headers);
 
         var entry = application.Get<JobCatalog>().Entries.Single();

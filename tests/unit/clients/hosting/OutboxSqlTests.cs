@@ -27,7 +27,7 @@ public sealed class OutboxSqlTests
             [sql.BeforeTable + sql.Tables, sql.RequireTransaction + sql.Add, sql.AddVersioned, sql.Find, sql.Read,
                 sql.ReadRejected, sql.ReadOldVersions, sql.CountRejected, sql.CountForeign, sql.Remove([1, 2]),
                 sql.LockKey, sql.ReadVersion, sql.ReadEarlier([1, 2], hashes: 2), sql.Block([1, 2]), sql.CountBlocked,
-                sql.ReadParents([1, 2], names: 2)],
+                sql.ReadDependencies([1, 2], names: 2)],
             static text => Assert.Empty(ErrorsIn(text)));
         Assert.NotEmpty(ErrorsIn(OutboxSql.MySql.Read));
     }

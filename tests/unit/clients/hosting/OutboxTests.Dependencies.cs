@@ -6,13 +6,14 @@ using Xunit;
 
 namespace Sched.Tests.Hosting;
 
-/// <content>A dependent is never sent before its parents.</content>
+/// <content>A dependent is never sent before its dependencies.</content>
 public sealed partial class OutboxTests
 {
     [Theory]
     [InlineData(V1.Ordering.None, "a e | b c | d")]
     [InlineData(V1.Ordering.Block, "a | b c | d e")]
-    public void A_dependent_follows_its_parents_and_keeps_its_place_in_its_key(V1.Ordering ordering, string expected)
+    public void A_dependent_follows_its_dependencies_and_keeps_its_place_in_its_key(
+        V1.Ordering ordering, string expected)
     {
         using var shop = Start();
         var requests = ServeQueue(shop, ordering);
@@ -29,7 +30,7 @@ public sealed partial class OutboxTests
     [Theory]
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, 0)]
     [InlineData(StatusCode.NotFound, ErrorReasons.QueueNotFound, 1)]
-    public void A_parent_that_is_not_accepted_holds_back_only_its_dependents(
+    public void A_dependency_that_is_not_accepted_holds_back_only_its_dependents(
         StatusCode code, string reason, int blocked)
     {
         using var shop = Start();
@@ -64,7 +65,7 @@ public sealed partial class OutboxTests
     [Theory]
     [InlineData(null)]
     [InlineData("k")]
-    public void A_parent_with_a_reused_ID_blocks_its_dependent(string? key)
+    public void A_dependency_with_a_reused_ID_blocks_its_dependent(string? key)
     {
         using var shop = Start();
         Place(shop, 1, new() { Id = "a", Key = key });
@@ -99,6 +100,6 @@ public sealed partial class OutboxTests
         Assert.Equal(["OpenBatch", "SubmitJobs", "CloseBatch", "SubmitJobs"], methods);
     }
 
-    private static JobOptions DependentOf(string id, params string[] parents) =>
-        new() { Id = id, After = WaitTargets.ForJobs(parents) };
+    private static JobOptions DependentOf(string id, params string[] dependencies) =>
+        new() { Id = id, After = WaitTargets.ForJobs(dependencies) };
 }

@@ -148,10 +148,10 @@ public sealed class OutboxValidationTests : IDisposable
             Job with { Retry = new() { Delays = [time] } },
         }),
         Job with { Priority = -1 },
-        Job with { After = NewParents(Limits.MaxWaitTargets) },
-        Job with { After = NewParents(Limits.MaxWaitTargets) with { Batches = ["a"] } },
+        Job with { After = NewDependencies(Limits.MaxWaitTargets) },
+        Job with { After = NewDependencies(Limits.MaxWaitTargets) with { Batches = ["a"] } },
         Job with { After = WaitTargets.ForJobs("a", "a") },
-        Job with { OnParentFailure = ParentFailure.Run },
+        Job with { OnDependencyFailure = DependencyFailure.Run },
         Job with { Headers = NewMap(33) },
         Job with { Payload = new byte[Limits.MaxPayloadBytes] },
         Job with { Payload = new byte[Limits.MaxPayloadBytes], OnSuccess = Job with { Payload = new byte[1] } },
@@ -163,7 +163,7 @@ public sealed class OutboxValidationTests : IDisposable
         NewChain(49, Job with { OnDead = Job with { OnDead = Job } }),
     ];
 
-    private static WaitTargets NewParents(int count) => WaitTargets.ForJobs(NewMap(count).Keys);
+    private static WaitTargets NewDependencies(int count) => WaitTargets.ForJobs(NewMap(count).Keys);
 
     private static JobRequest NewChain(int count, JobRequest job) =>
         count == 1 ? job : job with { OnSuccess = NewChain(count - 1, job) };
@@ -189,7 +189,7 @@ public sealed class OutboxValidationTests : IDisposable
             new() { MisfireThreshold = time }, new() { CatchupWindow = time }, new() { MissedInterval = time },
             new() { LateAfter = time }, new() { Jitter = time },
         }).Select(static policy => Digest with { Policy = policy }),
-        Digest with { Job = Job with { After = NewParents(1) } },
+        Digest with { Job = Job with { After = NewDependencies(1) } },
         .. ListTimes().SelectMany(static times => new[]
         {
             Digest with { Times = times },

@@ -91,12 +91,12 @@ public sealed class PayloadTests
         json.ReferenceHandler = ReferenceHandler.Preserve;
         PayloadSerializer.Complete(json);
         var (anna, type) = (new Customer(), json.GetTypeInfo(typeof(List<Customer>)));
-        var sent = Encoding.UTF8.GetString(PayloadSerializer.WriteValue(new List<Customer> { anna, anna }, type));
+        var sent = Encoding.UTF8.GetString(CheckedJson.Write(new List<Customer> { anna, anna }, type));
 
         Assert.Equal(
-            2, Assert.IsType<List<Customer>>(PayloadSerializer.ReadValue(JsonElement.Parse(sent), type)).Count);
+            2, Assert.IsType<List<Customer>>(CheckedJson.Read(JsonElement.Parse(sent), type)).Count);
         var renamed = JsonElement.Parse(sent.Replace("name", "title", StringComparison.Ordinal));
-        Assert.Throws<JsonException>(() => PayloadSerializer.ReadValue(renamed, type));
+        Assert.Throws<JsonException>(() => CheckedJson.Read(renamed, type));
     }
 
     [Theory]

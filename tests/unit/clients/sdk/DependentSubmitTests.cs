@@ -9,7 +9,7 @@ namespace Sched.Tests.Sdk;
 /// <summary>How the client sends dependents and children.</summary>
 public sealed class DependentSubmitTests
 {
-    private static readonly JobRequest Parent = new() { Type = "t", Id = "a" };
+    private static readonly JobRequest Dependency = new() { Type = "t", Id = "a" };
     private static readonly JobRequest Dependent = new() { Type = "t", After = WaitTargets.ForJobs("a") };
 
     private readonly PumpedScheduler _pump = new();
@@ -20,10 +20,10 @@ public sealed class DependentSubmitTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public void A_dependent_waits_for_earlier_requests_and_gets_the_retryable_error_of_its_parent()
+    public void A_dependent_waits_for_earlier_requests_and_gets_the_retryable_error_of_its_dependency()
     {
         using var client = NewClient(maxJobsPerRequest: 1);
-        var results = client.SubmitManyAsync([Parent, Dependent], Stop);
+        var results = client.SubmitManyAsync([Dependency, Dependent], Stop);
 
         var call = _cluster.NextCall();
         Assert.False(_cluster.HasCall);
@@ -39,7 +39,7 @@ public sealed class DependentSubmitTests
     {
         using var client = NewClient(maxJobsPerRequest);
         var results = client.SubmitManyAsync(
-            [Parent, Dependent with { Id = "b" }, Dependent with { After = WaitTargets.ForJobs("b") }], Stop);
+            [Dependency, Dependent with { Id = "b" }, Dependent with { After = WaitTargets.ForJobs("b") }], Stop);
 
         V1.ItemError reused = new() { Code = (int)StatusCode.AlreadyExists, Reason = ErrorReasons.JobIdReused };
         V1.ItemError outage = new() { Code = (int)StatusCode.Unavailable };
@@ -57,7 +57,7 @@ public sealed class DependentSubmitTests
     public void The_dependent_of_a_superseded_job_is_not_sent_without_it()
     {
         using var client = NewClient(maxJobsPerRequest: 1);
-        var results = client.SubmitManyAsync([Parent, Dependent], Stop);
+        var results = client.SubmitManyAsync([Dependency, Dependent], Stop);
 
         _cluster.NextCall().Answer.SetResult(new V1.SubmitJobsResponse
         {
@@ -78,34 +78,9 @@ public sealed class DependentSubmitTests
     }
 
     [Fact]
-    public void A_child_is_sent_with_its_name_and_its_result_has_the_derived_ID()
-    {
-        using var client = NewClient();
-        var results = client.SubmitManyAsync([Parent with { ChildOf = JobContext.ForTest() }], Stop);
-
-        var call = _cluster.NextCall();
-        call.Answer.SetResult(new V1.SubmitJobsResponse
-        {
-            Results = { new V1.SubmitResult { Submitted = new() { Id = "derived" } } },
-        });
-
-        var sent = call.Request<V1.SubmitJobsRequest>().Jobs.Single();
-        Assert.NotEmpty(sent.ParentLease);
-        Assert.Equal(("a", "derived"), (sent.Id, _pump.Run(results)[0].Id));
-    }
-
-    [Fact]
-    public void A_child_cannot_be_prepared()
-    {
-        using var client = NewClient();
-
-        Assert.Throws<ArgumentException>(() => client.PrepareSubmit(Parent with { ChildOf = JobContext.ForTest() }));
-    }
-
-    [Fact]
-    public void The_parents_and_the_failure_rule_can_be_set_in_any_order() => Assert.Equal(
-        Dependent with { OnParentFailure = ParentFailure.Run },
-        new JobRequest { Type = "t", OnParentFailure = ParentFailure.Run, After = Dependent.After });
+    public void The_dependencies_and_the_failure_rule_can_be_set_in_any_order() => Assert.Equal(
+        Dependent with { OnDependencyFailure = DependencyFailure.Run },
+        new JobRequest { Type = "t", OnDependencyFailure = DependencyFailure.Run, After = Dependent.After });
 
     private SchedClient NewClient(int maxJobsPerRequest = 1_000) => new(new SchedClientOptions
     {

@@ -8,7 +8,7 @@ using Kind = Sched.V1.WorkerMessage.KindOneofCase;
 
 namespace Sched.Tests.Sdk;
 
-/// <content>Handlers that save their state, suspend, and run in steps.</content>
+/// <content>Raw saves and suspensions, on which steps and shell workers build.</content>
 public sealed partial class WorkerTests
 {
     private static readonly WaitTargets Child = WaitTargets.ForJobs("child");
@@ -96,6 +96,23 @@ public sealed partial class WorkerTests
     }
 
     [Fact]
+    public void A_save_that_waits_for_capacity_stops_the_handler_without_an_ack()
+    {
+        var observed = default((Type?, StopReason));
+        var (worker, stream) = StartHandler(async (job, token) => observed = (
+            (await Record.ExceptionAsync(() => job.SaveStateAsync("a"u8.ToArray(), "", token)))?.GetType(),
+            job.StopReason));
+
+        _cluster.NextCall().Answer.SetResult(new V1.SaveStateResponse { WaitsForCapacity = true });
+        _pump.RunAll();
+        _stop.Cancel();
+
+        Assert.Equal((typeof(JobSuspendedException), StopReason.Suspended), observed);
+        Assert.Equal(Kind.Goodbye, stream.Next(Kind.Ack, Kind.Release, Kind.Goodbye).KindCase);
+        Kill(worker);
+    }
+
+    [Fact]
     public void A_drained_worker_lets_its_handler_continue_after_a_save()
     {
         var (worker, stream) = StartHandler(static (job, token) => job.SaveStateAsync("a"u8.ToArray(), "", token));
@@ -156,48 +173,39 @@ public sealed partial class WorkerTests
     }
 
     [Fact]
-    public void Steps_skip_finished_steps_and_keep_a_foreign_cursor_in_a_suspension()
+    public void A_handler_that_swallows_its_suspension_is_asked_to_stop()
     {
-        var cursors = new List<string?>();
-        Task WaitAsync(StepContext step, CancellationToken token)
+        var observed = default((StopReason, bool));
+        var (worker, _) = StartHandler(async (job, token) =>
         {
-            cursors.Add(step.Cursor);
-            return step.WaitForAsync(Child, null, token);
-        }
+            Task suspension = job.SuspendAsync(default, Child, null, "", token);
+            await suspension.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            observed = (job.StopReason, token.IsCancellationRequested);
+        });
 
-        var (worker, _) = StartHandler(
-            (job, token) => job.RunStepsAsync([new("a", WaitAsync), new("b", WaitAsync)], token),
-            """{"done":["a"],"step":"b","cursor":{"row":7}}""");
+        AnswerSave();
+        _pump.RunAll();
 
-        Assert.Equal("""{"done":["a"],"step":"b","cursor":{"row":7},"waiting":true}""", TextOf(AnswerSave()));
-        Assert.Equal("""{"row":7}""", Assert.Single(cursors));
+        Assert.Equal((StopReason.Suspended, true), observed);
         Kill(worker);
     }
 
     [Fact]
-    public void A_resumed_step_reads_the_outcome_and_the_next_step_starts_without_a_cursor()
+    public void A_save_with_the_cancelled_token_of_the_handler_is_sent_once()
     {
-        WaitOutcome? outcome = null;
-        var (worker, _) = StartHandler(
-            (job, token) => job.RunStepsAsync(
-                [
-                    new("a", async (step, stop) => outcome = await step.WaitForAsync(Child, null, stop)),
-                    new("b", static (step, stop) => step.SaveAsync($"{step.Cursor}é", stop)),
-                ],
-                token),
-            """{"done":[],"step":"a","cursor":"x","waiting":true}""");
-
-        _cluster.NextCall().Answer.SetResult(new V1.ListAwaitedResponse
+        var (worker, stream) = StartHandler(static async (job, token) =>
         {
-            Targets = { new V1.AwaitedTarget { Job = "child", Status = (V1.TargetStatus)TargetStatus.Pending } },
-            TimedOut = true,
+            await Task.Delay(Timeout.Infinite, token).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await job.SaveStateAsync("a"u8.ToArray(), "", token);
         });
+        _pump.RunAll();
+        _stop.Cancel();
+        _time.AdvanceUntil(_pump, () => _cluster.HasCall);
 
-        Assert.Equal("""{"done":["a"],"step":"b"}""", TextOf(AnswerSave()));
-        Assert.Equal("""{"done":["a"],"step":"b","cursor":"é"}""", TextOf(AnswerSave()));
-        Assert.Equal("""{"done":["a","b"],"step":""}""", TextOf(AnswerSave()));
-        var target = Assert.Single(outcome!.Targets);
-        Assert.Equal(("child", TargetStatus.Pending, true), (target.JobId, target.Status, outcome.HasTimedOut));
+        Assert.Equal("a", TextOf(AnswerSave()));
+        Assert.Equal(Kind.Release, stream.Next(Kind.Ack, Kind.Release).KindCase);
         Kill(worker);
     }
 

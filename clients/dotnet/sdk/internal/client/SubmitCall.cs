@@ -15,13 +15,13 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
         CancellationToken cancellationToken)
     {
         var open = Enumerable.Range(0, jobs.Count).ToList();
-        var (backoff, failedParents) = (new Backoff(random), new FailedParents());
+        var (backoff, failedDependencies) = (new Backoff(random), new FailedDependencies());
         try
         {
             while (true)
             {
                 await SendOpenAsync(namespaceName, jobs, open, results, deadline, cancellationToken);
-                open = open.FindAll(index => MustRetry(jobs[index], ref results[index], failedParents));
+                open = open.FindAll(index => MustRetry(jobs[index], ref results[index], failedDependencies));
                 if (open.Count == 0)
                 {
                     return results;
@@ -41,12 +41,12 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
         }
     }
 
-    // Call it in the order of the jobs. It fails a job whose parent will not be sent again.
-    private static bool MustRetry(V1.JobSpec job, ref SubmitResult result, FailedParents failedParents)
+    // Call it in the order of the jobs. It fails a job whose dependency will not be sent again.
+    private static bool MustRetry(V1.JobSpec job, ref SubmitResult result, FailedDependencies failedDependencies)
     {
         if (result.Error is { IsTransient: true })
         {
-            if (failedParents.FindError(job) is not { } error)
+            if (failedDependencies.FindError(job) is not { } error)
             {
                 return true;
             }
@@ -54,7 +54,7 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
             result = new SubmitResult(job.Id, error);
         }
 
-        failedParents.AddIfFailed(job, result);
+        failedDependencies.AddIfFailed(job, result);
         return false;
     }
 
@@ -81,9 +81,7 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
 
         for (var i = 0; i < open.Count; i++)
         {
-            // A child is sent with its name, and the cluster derives its ID.
-            var (job, result) = (jobs[open[i]], response.Results[i]);
-            results[open[i]] = ToResult(job.ParentLease.Length > 0 ? result.Submitted?.Id ?? job.Id : job.Id, result);
+            results[open[i]] = ToResult(jobs[open[i]].Id, response.Results[i]);
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class SubmitPipeline<T>(
     Func<T, SchedException, SubmitResult> fail,
     Predicate<SubmitResult> stopsCall)
 {
-    private readonly FailedParents _failedParents = new();
+    private readonly FailedDependencies _failedDependencies = new();
 
     // The buffer of ShareKey.
     private readonly HashSet<OrderKey> _earlierKeys = [];
@@ -77,7 +77,7 @@ internal sealed class SubmitPipeline<T>(
         var (results, sent) = (new SubmitResult[jobs.Length], new List<int>(jobs.Length));
         for (var i = 0; i < jobs.Length; i++)
         {
-            if ((_failedParents.FindError(specOf(jobs[i])) ?? _stopError) is { } error)
+            if ((_failedDependencies.FindError(specOf(jobs[i])) ?? _stopError) is { } error)
             {
                 results[i] = Record(jobs[i], fail(jobs[i], error));
             }
@@ -100,7 +100,7 @@ internal sealed class SubmitPipeline<T>(
 
     private SubmitResult Record(T job, SubmitResult result)
     {
-        _failedParents.AddIfFailed(specOf(job), result);
+        _failedDependencies.AddIfFailed(specOf(job), result);
         _stopError ??= result.Error is { } error && stopsCall(result) ? error : null;
         return result;
     }

@@ -32,6 +32,8 @@ internal static partial class Messages
             MaybeDuplicated = filter.MaybeDuplicated,
             IdPrefix = filter.IdPrefix ?? "",
             Batch = filter.Batch ?? "",
+            Parent = filter.Parent ?? "",
+            DirectChildren = filter.DirectChildren,
             Worker = filter.Worker ?? "",
             IdOrKeyContains = filter.IdOrKeyContains ?? "",
         };
@@ -76,6 +78,8 @@ internal static partial class Messages
         MaybeDuplicated = filter.MaybeDuplicated,
         IdPrefix = filter.IdPrefix.OrNull(),
         Batch = filter.Batch.OrNull(),
+        Parent = filter.Parent.OrNull(),
+        DirectChildren = filter.DirectChildren,
         Worker = filter.Worker.OrNull(),
         IdOrKeyContains = filter.IdOrKeyContains.OrNull(),
         Labels = filter.Labels.AsReadOnly(),

@@ -7,12 +7,12 @@ internal static partial class Messages
         after is null ? null : new WaitTargets { Jobs = [.. after.Jobs], Batches = [.. after.Batches] };
 
     /// <summary>
-    /// Replaces the parents. Without parents, a rule other than the default is kept, so that the cluster rejects it.
+    /// Replaces the targets. Without targets, a rule other than the default is kept, so that the cluster rejects it.
     /// </summary>
     public static V1.Dependencies? WithTargets(V1.Dependencies? after, WaitTargets? targets)
     {
-        var onFailure = after?.OnFailure ?? V1.ParentFailure.Unspecified;
-        return targets is null && onFailure is V1.ParentFailure.Unspecified or V1.ParentFailure.Wait
+        var onFailure = after?.OnFailure ?? V1.DependencyFailure.Unspecified;
+        return targets is null && onFailure is V1.DependencyFailure.Unspecified or V1.DependencyFailure.Wait
             ? null
             : new V1.Dependencies
             {
@@ -22,15 +22,17 @@ internal static partial class Messages
             };
     }
 
-    public static ParentFailure? ToParentFailure(V1.Dependencies? after) =>
-        after is null or { OnFailure: V1.ParentFailure.Unspecified } ? null : (ParentFailure)((int)after.OnFailure - 1);
+    public static DependencyFailure? ToDependencyFailure(V1.Dependencies? after) =>
+        after is null or { OnFailure: V1.DependencyFailure.Unspecified }
+            ? null
+            : (DependencyFailure)((int)after.OnFailure - 1);
 
-    public static V1.ParentFailure ToParentFailure(ParentFailure? rule) => rule switch
+    public static V1.DependencyFailure ToDependencyFailure(DependencyFailure? rule) => rule switch
     {
-        null => V1.ParentFailure.Unspecified,
-        ParentFailure.Wait => V1.ParentFailure.Wait,
-        ParentFailure.Cancel => V1.ParentFailure.Cancel,
-        ParentFailure.Run => V1.ParentFailure.Run,
+        null => V1.DependencyFailure.Unspecified,
+        DependencyFailure.Wait => V1.DependencyFailure.Wait,
+        DependencyFailure.Cancel => V1.DependencyFailure.Cancel,
+        DependencyFailure.Run => V1.DependencyFailure.Run,
         _ => throw new ArgumentOutOfRangeException(nameof(rule), rule, "Use Wait, Cancel or Run."),
     };
 

@@ -51,28 +51,26 @@ internal static class JobValidator
         ValidateFields(errors, job, path);
         if (job.After is { } after)
         {
-            ValidateParents(errors, after, $"{path}after");
+            ValidateDependencies(errors, after, $"{path}after");
         }
 
         foreach (var (next, nextPath) in followUps)
         {
             errors.AddIf(next.Id.Length > 0, $"{nextPath}id", "it must be empty: the cluster assigns the job's ID.");
-            errors.AddIf(next.Batch.Length > 0, $"{nextPath}batch", "it must be empty: it joins its parent's batch.");
+            errors.AddIf(
+                next.Batch.Length > 0, $"{nextPath}batch", "it must be empty: it joins its predecessor's batch.");
             errors.AddIf(
                 next.Unique is { Version: not 0 }, $"{nextPath}unique.version", "a follow-up cannot have a version.");
-            RejectParents(errors, next, nextPath, "a follow-up");
+            RejectDependencies(errors, next, nextPath, "a follow-up");
             ValidateFields(errors, next, nextPath);
         }
     }
 
-    /// <summary>Rejects the fields that only a directly submitted job can have.</summary>
-    public static void RejectParents(FieldErrors errors, V1.JobSpec job, string path, string kind)
-    {
+    /// <summary>Rejects the dependencies of a job that is not submitted directly.</summary>
+    public static void RejectDependencies(FieldErrors errors, V1.JobSpec job, string path, string kind) =>
         errors.AddIf(job.After is not null, $"{path}after", $"{kind} cannot wait for other jobs. Remove it.");
-        errors.AddIf(job.ParentLease.Length > 0, $"{path}parent_lease", $"{kind} cannot be a child. Remove it.");
-    }
 
-    private static void ValidateParents(FieldErrors errors, V1.Dependencies after, string field)
+    private static void ValidateDependencies(FieldErrors errors, V1.Dependencies after, string field)
     {
         var count = after.Jobs.Count + after.Batches.Count;
         var range = FieldRanges.Dependencies.JobsLength with { Min = 1 };

@@ -29,7 +29,7 @@ internal static class ScheduleValidator
             errors.Add(field, problem);
         }
 
-        JobValidator.RejectParents(errors, schedule.Job, "job.", "the job of a schedule");
+        JobValidator.RejectDependencies(errors, schedule.Job, "job.", "the job of a schedule");
         JobValidator.Validate(errors, schedule.Job, "job.");
     }
 

@@ -96,22 +96,15 @@ internal sealed partial class HandlerRunner(
 
             // Treat a null result as success.
             result = await handlers.Find(job.Context.Type)!(job.Context, job.Stop.Token) ?? JobResult.Success();
-        }
-        catch (OperationCanceledException) when (job.Stop.IsCancellationRequested || job.Context.IsSuspended)
-        {
-            result = job.Context.StopReason switch
-            {
-                StopReason.WorkerStopping => JobResult.Release("The worker stopped."),
-                StopReason.LeaseLost => JobResult.Release("The lease was lost."),
-                StopReason.RunTimeout => JobResult.Retry(""),
-                _ => JobResult.Retry("The handler was cancelled."),
-            };
+            await job.Context.CheckResultAsync(result);
         }
         catch (Exception error)
         {
-            // An exception in user code is a failed attempt.
-            thrown = error;
-            result = JobResult.Retry(ErrorText.TrimFrameworkFrames(error.ToString()));
+            var cause = job.Context.End?.Error ?? error;
+            var isStop = cause is OperationCanceledException && job.Stop.IsCancellationRequested;
+            thrown = isStop ? null : cause;
+            result = job.Context.End?.Result
+                ?? (isStop ? ResultOfStop(job.Context) : await ResultOfErrorAsync(job.Context, cause));
         }
 
         if (job.Context.StopReason == StopReason.RunTimeout && result.Kind == JobResultKind.Retry)
@@ -136,6 +129,40 @@ internal sealed partial class HandlerRunner(
             // Log only after the result has been posted, so that a logger that throws cannot prevent the ack.
             Log.HandlerThrew(options.Logger, thrown, job.Context.Id, job.Context.Type, job.Context.Attempt);
         }
+    }
+
+    private static JobResult ResultOfStop(JobContext job) => job.StopReason switch
+    {
+        StopReason.WorkerStopping => JobResult.Release("The worker stopped."),
+        StopReason.LeaseLost => JobResult.Release("The lease was lost."),
+        StopReason.RunTimeout => JobResult.Retry(""),
+        _ => JobResult.Retry("The handler was cancelled."),
+    };
+
+    // An exception in user code is a failed attempt. After a child's failure, a retry would get the same outcomes.
+    private static async Task<JobResult> ResultOfErrorAsync(JobContext job, Exception error)
+    {
+        var text = ErrorText.TrimFrameworkFrames(error.ToString());
+        if (job.IsSuspended || ChildFailedException.FindIn(error) is not { } failure)
+        {
+            return JobResult.Retry(text);
+        }
+
+        try
+        {
+            await failure.Call.ReportUncaughtAsync();
+        }
+        catch (OperationCanceledException)
+        {
+            // Without the report, a requeue would not reopen the group, so leave the failure to the next attempt.
+            return ResultOfStop(job);
+        }
+        catch (SchedException)
+        {
+            // The cluster does not reopen this group.
+        }
+
+        return JobResult.Fail(text);
     }
 
     private void NotifyStart(JobContext job)

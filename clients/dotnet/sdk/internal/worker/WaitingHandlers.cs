@@ -89,7 +89,7 @@ internal sealed partial class WaitingHandlers(JobWorkerOptions options)
         [LoggerMessage(1, LogLevel.Warning,
             "The handler for job '{Id}' is waiting for job '{AwaitedId}' in queue '{Queue}', which this worker cannot "
             + "start: all its {Slots} slots hold handlers that wait for jobs. Wait without a slot "
-            + "(JobContext.SuspendAsync), or give the awaited job a queue with its own slots.")]
+            + "(JobContext.RunChildrenAsync), or give the awaited job a queue with its own slots.")]
         public static partial void AwaitedJobHasNoSlot(
             ILogger logger, string id, string awaitedId, string queue, int slots);
 

@@ -11,6 +11,8 @@ internal sealed partial class WorkerLoop
     // After this time, the request is sent again, because the worker may have found another leader.
     private static readonly TimeSpan LeaseCallTimeout = TimeSpan.FromSeconds(5);
 
+    public JobWorkerOptions Options => _options;
+
     /// <summary>
     /// Numbers a save, and sends it after the lease's earlier saves. Returns false if the handler was asked to stop.
     /// </summary>
@@ -26,11 +28,39 @@ internal sealed partial class WorkerLoop
         });
 
     /// <summary>Returns null if the handler was asked to stop.</summary>
-    public Task<V1.ListAwaitedResponse?> ListAwaitedAsync(Lease job, CancellationToken cancellationToken)
+    public Task<T?> CallAsync<T>(
+        Lease job, Func<V1Workers, CallOptions, AsyncUnaryCall<T>> start, CancellationToken cancellationToken)
+        where T : class => _executor.RunAsync(() => CallWithLeaseAsync(job, start, cancellationToken));
+
+    /// <summary>Returns null if the handler was asked to stop, for example because the job is now suspended.</summary>
+    public Task<V1.RunChildrenResponse?> RunChildrenAsync(
+        Lease job, V1.RunChildrenRequest request, CancellationToken cancellationToken) =>
+        _executor.RunAsync(async () =>
+        {
+            var response = await CallWithLeaseAsync(
+                job, (workers, options) => workers.RunChildrenAsync(request, options), cancellationToken);
+            if (response?.State != V1.ChildrenState.ChildrenSuspended)
+            {
+                return response;
+            }
+
+            _leases.Suspend(job);
+            return null;
+        });
+
+    /// <summary>
+    /// Asks the handler to stop, so that the job is released, if the worker is shutting down or a test resumes the job
+    /// at this point.
+    /// </summary>
+    public bool TryStopForRelease(Lease job, string? resumePoint)
     {
-        var request = new V1.ListAwaitedRequest { Lease = job.Context.LeaseHandle };
-        return _executor.RunAsync(() => CallWithLeaseAsync(
-            job, (workers, options) => workers.ListAwaitedAsync(request, options), cancellationToken));
+        if (!_isStoppingInTime && (resumePoint is null || _options.ResumesAt?.Invoke(job.Context, resumePoint) != true))
+        {
+            return false;
+        }
+
+        _executor.Post(() => _leases.Stop(job, StopReason.WorkerStopping));
+        return true;
     }
 
     private async Task<bool> SaveAfterAsync(
@@ -47,10 +77,10 @@ internal sealed partial class WorkerLoop
         }
 
         // A suspension ends the lease even if the job is being cancelled.
-        if (request.Wait is not null)
+        if (request.Wait is not null || response.WaitsForCapacity)
         {
             _leases.Suspend(job);
-            return true;
+            return false;
         }
 
         if (response.Cancelling || _isStoppingInTime)

@@ -38,7 +38,7 @@ internal sealed partial class WorkerLoop : IDisposable
     private bool _isSearching;
     private bool _hasServed;
     private bool _isStopping;
-    private bool _isStoppingInTime;
+    private volatile bool _isStoppingInTime;
     private bool _isGivingUp;
 
     public WorkerLoop(JobWorkerOptions options, SerialExecutor executor, HandlerTable handlers)

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Sched.Hosting;
+namespace Sched;
 
 /// <summary>
 /// Detects properties that were renamed while their jobs were queued. If a JSON object has an unknown property and also

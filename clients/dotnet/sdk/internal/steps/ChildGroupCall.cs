@@ -1,0 +1,213 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+
+namespace Sched.Sdk.Internal;
+
+/// <summary>
+/// Submits one group of children in pages, or reads its outcomes if it has finished. The cluster skips children that
+/// exist, so every request can be repeated.
+/// </summary>
+internal sealed class ChildGroupCall
+{
+    // Leaves room for the other fields, so that a request stays within 512 KiB.
+    private const int MaxPageBytes = (512 << 10) - 1_024;
+
+    // The protobuf tag and length prefix of a child.
+    private const int FrameBytes = 8;
+
+    private static readonly int MaxChildren = FieldRanges.RunChildrenRequest.Count.Max;
+    private static readonly int MaxPageJobs = FieldRanges.RunChildrenRequest.JobsLength.Max;
+
+    private readonly JobRequest[] _children;
+    private readonly ByteString _hash;
+    private int _pageBytes = MaxPageBytes;
+
+    public ChildGroupCall(JobContext job, string name, IEnumerable<JobRequest> children)
+    {
+        (Job, Name, _children) = (job, name, [.. children.Take(MaxChildren + 1)]);
+        if (Count > MaxChildren)
+        {
+            throw job.Fail(
+                $"Group '{name}' has more than {MaxChildren} children. Give each child more work, or use a batch.");
+        }
+
+        _hash = ComputeHash(_children);
+    }
+
+    public JobContext Job { get; }
+
+    public string Name { get; }
+
+    public int Count => _children.Length;
+
+    /// <summary>The children's outcomes, once <see cref="RunAsync"/> has returned.</summary>
+    public List<ChildOutcome> Outcomes { get; } = [];
+
+    /// <summary>Returns when the group has finished. Otherwise it ends the handler by throwing.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        await Job.ReleaseIfRequestedAsync(resumePoint: null);
+        await Job.PrepareSuspensionAsync();
+        try
+        {
+            await SubmitAsync(cancellationToken);
+        }
+        catch (SchedException error) when (IsPermanent(error))
+        {
+            var subject = error.Metadata.TryGetValue("index", out var index) ? $"Child {index} of group" : "Group";
+            throw Job.EndWith(
+                error, JobResult.Fail($"{error.Reason}: {subject} '{Name}' was rejected. {error.Message}"));
+        }
+
+        while (Outcomes.Count < Count)
+        {
+            await ReadOutcomesAsync(cancellationToken);
+        }
+
+        // The children of any other group have suspended the job already.
+        await Job.ReleaseIfRequestedAsync(Count == 0 ? Name : null);
+    }
+
+    /// <summary>Tells the cluster that a requeue of the parent must reopen this group.</summary>
+    public Task ReportUncaughtAsync()
+    {
+        var request = NewRequest();
+        request.Uncaught = true;
+        return Job.SendChildrenAsync(request, CancellationToken.None);
+    }
+
+    private async Task SubmitAsync(CancellationToken cancellationToken)
+    {
+        long? quotaBytes = null;
+        var response = await Job.SendChildrenAsync(NewRequest(), cancellationToken);
+        while (response.State != V1.ChildrenState.ChildrenFinished)
+        {
+            await Job.ThrowIfEndedAsync();
+            var page = NewPage(response.NextIndex);
+            if (response.State == V1.ChildrenState.ChildrenNew && page.Jobs.Count < Count && quotaBytes is null)
+            {
+                quotaBytes = await ValidateAsync(cancellationToken);
+                continue;
+            }
+
+            page.QuotaBytes = quotaBytes ?? 0;
+            response = await TrySendAsync(page, cancellationToken) ?? response;
+        }
+    }
+
+    // Returns how much the whole group adds to the namespace's byte quota.
+    private async Task<long> ValidateAsync(CancellationToken cancellationToken)
+    {
+        var (index, quotaBytes) = (0, 0L);
+        while (index < Count)
+        {
+            await Job.ThrowIfEndedAsync();
+            var page = NewPage(index);
+            page.ValidateOnly = true;
+            if (await TrySendAsync(page, cancellationToken) is { } response)
+            {
+                (index, quotaBytes) = (index + page.Jobs.Count, quotaBytes + response.QuotaBytes);
+            }
+        }
+
+        return quotaBytes;
+    }
+
+    // Returns null if the page was too large. The next page is then half its size.
+    private async Task<V1.RunChildrenResponse?> TrySendAsync(
+        V1.RunChildrenRequest page, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Job.SendChildrenAsync(page, cancellationToken);
+        }
+        catch (SchedException error) when (page.Jobs.Count > 1 && IsTooLarge(error))
+        {
+            _pageBytes = page.Jobs.Sum(SizeOf) / 2;
+            return null;
+        }
+    }
+
+    private async Task ReadOutcomesAsync(CancellationToken cancellationToken)
+    {
+        var request = new V1.ListChildOutcomesRequest
+        {
+            Lease = Job.LeaseHandle,
+            Name = Name,
+            FirstIndex = Outcomes.Count,
+        };
+        var response = await Job.CallAsync(
+            (workers, options) => workers.ListChildOutcomesAsync(request, options), cancellationToken);
+        if (response.Outcomes.Count == 0)
+        {
+            throw new SchedException(
+                ErrorCode.Internal, "", $"Group '{Name}' has {Count} children, but only {Outcomes.Count} outcomes.");
+        }
+
+        foreach (var target in Messages.ToAwaited(response.Outcomes))
+        {
+            Outcomes.Add(new ChildOutcome(this, Outcomes.Count, target));
+        }
+    }
+
+    private V1.RunChildrenRequest NewRequest() =>
+        new() { Lease = Job.LeaseHandle, Name = Name, Count = Count, Hash = _hash };
+
+    private V1.RunChildrenRequest NewPage(int firstIndex)
+    {
+        var (page, bytes) = (NewRequest(), 0);
+        page.FirstIndex = firstIndex;
+        foreach (var child in _children.Skip(firstIndex).Take(MaxPageJobs))
+        {
+            var spec = child.ToMessage(child.Id);
+            Telemetry.Link(spec);
+            bytes += SizeOf(spec);
+            if (bytes > _pageBytes && page.Jobs.Count > 0)
+            {
+                break;
+            }
+
+            page.Jobs.Add(spec);
+        }
+
+        return page;
+    }
+
+    private static int SizeOf(V1.JobSpec child) => child.CalculateSize() + FrameBytes;
+
+    // All clients compute the same hash, so that a parent can resume in another language.
+    private static ByteString ComputeHash(JobRequest[] children)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var child in children)
+        {
+            Append(Encoding.UTF8.GetBytes(child.Type));
+            Append(child.Payload.Span);
+        }
+
+        return ByteString.CopyFrom(hash.GetHashAndReset());
+
+        void Append(ReadOnlySpan<byte> bytes)
+        {
+            Span<byte> length = stackalloc byte[sizeof(int)];
+            BinaryPrimitives.WriteInt32BigEndian(length, bytes.Length);
+            hash.AppendData(length);
+            hash.AppendData(bytes);
+        }
+    }
+
+    private static bool IsPermanent(SchedException error) => error.Reason
+        is ErrorReasons.ChildrenChanged
+        or ErrorReasons.FamilyTooLarge
+        or ErrorReasons.DependencyCycle
+        or ErrorReasons.InvalidField
+        or ErrorReasons.InvalidState
+        or ErrorReasons.PayloadTooLarge;
+
+    // A proxy's rejection has no reason. gRPC reports an HTTP status only in its message.
+    private static bool IsTooLarge(SchedException error) =>
+        error is { Reason: ErrorReasons.MessageTooLarge } or { Reason: "", Code: ErrorCode.ResourceExhausted }
+        || (error.Reason.Length == 0 && error.Message.Contains("HTTP status code: 413", StringComparison.Ordinal));
+}

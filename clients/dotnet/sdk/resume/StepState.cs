@@ -1,0 +1,17 @@
+namespace Sched.Sdk;
+
+/// <summary>The state of a <see cref="StepInfo"/>.</summary>
+public enum StepState
+{
+    /// <summary>The step has saved a cursor.</summary>
+    Started = 1,
+
+    /// <summary>The step has suspended the job.</summary>
+    Waiting = 2,
+
+    /// <summary>The step has finished.</summary>
+    Finished = 3,
+
+    /// <summary>The step has finished, but its value could not be stored. The job must start over.</summary>
+    ValueLost = 4,
+}

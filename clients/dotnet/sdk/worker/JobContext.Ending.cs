@@ -1,0 +1,103 @@
+using System.Runtime.ExceptionServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Sched.Sdk;
+
+/// <content>
+/// The events that end an attempt even if the handler catches their exceptions. Otherwise a catch block for the
+/// application's own errors could let a job succeed without some of its steps.
+/// </content>
+public sealed partial class JobContext
+{
+    private AttemptEnd? _end;
+
+    /// <summary>The first event that ended the attempt; null if there is none.</summary>
+    internal AttemptEnd? End => Volatile.Read(ref _end);
+
+    /// <summary>The end of a sentence that tells an operator how to start this job over.</summary>
+    internal string StartOverHint => $"run `schedctl job requeue {Id} --start-over`";
+
+    /// <summary>Ends the attempt, unless it has ended already. Returns the exception for the caller to throw.</summary>
+    internal Exception EndWith(Exception error, JobResult? result = null)
+    {
+        Interlocked.CompareExchange(ref _end, new AttemptEnd(error, result), null);
+        return error;
+    }
+
+    /// <summary>Fails the job permanently. Returns the exception for the caller to throw.</summary>
+    internal Exception Fail(string message, Exception? cause = null) =>
+        EndWith(new InvalidOperationException(message, cause), JobResult.Fail(message));
+
+    /// <summary>Leaves the job to another build, without using an attempt. Returns the exception to throw.</summary>
+    internal Exception Unreadable(string subject, Exception? cause)
+    {
+        var message = $"This build cannot read {subject}. Deploy a build that can, or {StartOverHint}. {cause?.Message}"
+            .TrimEnd();
+        return EndWith(new InvalidOperationException(message, cause), JobResult.Unsupported(message));
+    }
+
+    /// <summary>Deserializes a stored value, or ends the attempt with <see cref="Unreadable"/>.</summary>
+    internal T Read<T>(JsonElement value, JsonTypeInfo type, string subject)
+    {
+        try
+        {
+            return (T)CheckedJson.Read(value, type)!;
+        }
+        catch (Exception error) when (CheckedJson.IsSerializerError(error))
+        {
+            throw Unreadable($"{subject} as a {typeof(T).Name}", error);
+        }
+    }
+
+    internal void ThrowIfEnded()
+    {
+        if (End is { } end)
+        {
+            ExceptionDispatchInfo.Throw(end.Error);
+        }
+    }
+
+    /// <summary>Like <see cref="ThrowIfEnded"/>, but a request to stop ends the attempt too.</summary>
+    internal async Task ThrowIfEndedAsync()
+    {
+        ThrowIfEnded();
+        if (StopReason != StopReason.None)
+        {
+            throw EndWith(await WhenStoppedAsync());
+        }
+    }
+
+    /// <summary>Stops the handler if its worker is shutting down, or if a test resumes the job here.</summary>
+    /// <param name="resumePoint">Identifies the progress that the job has just made; null if it has made none.</param>
+    internal async Task ReleaseIfRequestedAsync(string? resumePoint)
+    {
+        if (Lease is { Holder.Worker: { } worker } lease && worker.TryStopForRelease(lease, resumePoint))
+        {
+            throw EndWith(await WhenStoppedAsync());
+        }
+    }
+
+    /// <summary>Throws if the handler's result must not be acked.</summary>
+    internal Task CheckResultAsync(JobResult result)
+    {
+        ThrowIfEnded();
+        return _steps is null || result.Kind != JobResultKind.Success
+            ? Task.CompletedTask
+            : _steps.Sequence.ThrowIfRunningAsync();
+    }
+
+    // The token is cancelled by another task. Waiting for it lets the handler's catch blocks rely on it.
+    private async Task<OperationCanceledException> WhenStoppedAsync()
+    {
+        var token = Lease?.Stop.Token ?? new CancellationToken(canceled: true);
+        await Task.Delay(Timeout.Infinite, token).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return IsSuspended ? new JobSuspendedException(Id) : new OperationCanceledException(token);
+    }
+
+    /// <summary>What has ended an attempt.</summary>
+    /// <param name="Error">The exception that every further step and call throws.</param>
+    /// <param name="Result">The result to ack; null to treat the exception as if the handler had thrown it.</param>
+    internal sealed record AttemptEnd(Exception Error, JobResult? Result);
+}
