@@ -13,12 +13,16 @@
       href: unique-jobs.md
     - name: Results and waiting
       href: results.md
+    - name: Choose how to combine jobs
+      href: combining-jobs.md
+    - name: Steps and resumable jobs
+      href: resumable-jobs.md
+    - name: Children
+      href: children.md
     - name: Continuations
       href: continuations.md
-    - name: Dependencies and children
+    - name: Dependencies
       href: dependencies.md
-    - name: Resumable jobs
-      href: resumable-jobs.md
     - name: Batches
       href: batches.md
     - name: Fencing tokens
