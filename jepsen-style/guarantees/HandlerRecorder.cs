@@ -23,8 +23,20 @@ internal sealed class HandlerRecorder(Tests.BlackBox.History history, WorkerProc
             case ["saved", var token, var sent]:
                 _runs[NumberOf(token)].AcceptedSaveSent = TimeOf(sent);
                 break;
-            case ["child", var token, var child, var id, var kind]:
-                history.AddChild(new ChildSubmission(_runs[NumberOf(token)], child, id, kind == "duplicate"));
+            case ["stage", var token, var at]:
+                _runs[NumberOf(token)].Stages.Add(new StageRun(TimeOf(at)));
+                break;
+            case ["ran", var token]:
+                StageOf(token).HasRun = true;
+                break;
+            case ["returned", var token, .. var values]:
+                StageOf(token).Values = Array.ConvertAll(values, NumberOf);
+                break;
+            case ["child-failed", var token]:
+                StageOf(token).HasFailedChild = true;
+                break;
+            case ["stage-rejected", var token, var reason]:
+                StageOf(token).Rejection = reason;
                 break;
             case ["end", var token, var at, var outcome]:
                 var run = _runs[NumberOf(token)];
@@ -38,6 +50,8 @@ internal sealed class HandlerRecorder(Tests.BlackBox.History history, WorkerProc
                 break;
         }
     }
+
+    private StageRun StageOf(string token) => _runs[NumberOf(token)].Stages[^1];
 
     private static DateTimeOffset TimeOf(string unixMs) =>
         DateTimeOffset.UnixEpoch.AddMilliseconds(double.Parse(unixMs, CultureInfo.InvariantCulture));

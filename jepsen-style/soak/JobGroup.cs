@@ -23,11 +23,11 @@ internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
     // These keys have neither an order nor a limit, so groups can share them.
     private const int Tenants = 10_000;
 
-    private static readonly ByteString Succeeding = new Script([StepOf(HandlerOutcome.Success)]).ToPayload();
+    private static readonly ByteString Succeeding = new Script([BehaviorOf(HandlerOutcome.Success)]).ToPayload();
 
     // Half of the attempts fail, so about one in eight of these jobs becomes dead.
     private static readonly ByteString Flaky =
-        new Script([StepOf(HandlerOutcome.Retry), StepOf(HandlerOutcome.Success)]).ToPayload();
+        new Script([BehaviorOf(HandlerOutcome.Retry), BehaviorOf(HandlerOutcome.Success)]).ToPayload();
 
     public string Name { get; } = $"g{number}.{plannedUs}";
 
@@ -82,5 +82,5 @@ internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
     public JobSpec[] NewBatchJobs() =>
         [.. Enumerable.Range(0, JobsPerKind).Select(i => new JobSpec(NewBasic()) { Id = $"member{i}", Batch = Name })];
 
-    private static ScriptStep StepOf(HandlerOutcome outcome) => new($"{outcome}", Ms: 0);
+    private static Behavior BehaviorOf(HandlerOutcome outcome) => new($"{outcome}", Ms: 0);
 }

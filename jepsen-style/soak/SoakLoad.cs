@@ -101,7 +101,7 @@ internal sealed class SoakLoad(SoakClient client, PendingTasks tasks)
         return quietSeconds == QuietSeconds;
     }
 
-    // Repeats the whole call, because a job that has no definite result can be the parent of a rejected job.
+    // Repeats the whole call, because a job that has no definite result can be a rejected job's dependency.
     private static async Task SubmitAsync(Application app, JobSpec[] jobs)
     {
         for (var tries = 1; ; tries++)

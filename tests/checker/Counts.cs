@@ -92,6 +92,19 @@ internal sealed class Counts
 
     public int Suspensions { get; set; }
     public int Dependents { get; set; }
+    public int Children { get; set; }
+
+    /// <summary>The number of jobs that waited for capacity.</summary>
+    public int CapacityWaits { get; set; }
+
+    /// <summary>The number of jobs that had precedence.</summary>
+    public int Precedences { get; set; }
+
+    /// <summary>The number of groups that a parent's requeue reopened.</summary>
+    public int ReopenedGroups { get; set; }
+
+    /// <summary>The number of groups that were cancelled with their parent, or when it started over.</summary>
+    public int CancelledGroups { get; set; }
 
     /// <summary>The number of schedule occurrences that reached an outcome.</summary>
     public int Occurrences { get; set; }
@@ -175,6 +188,11 @@ internal sealed class Counts
         ("resumed_handlers", static counts => counts.ResumedHandlers, 100),
         ("suspensions", static counts => counts.Suspensions, 50),
         ("dependents", static counts => counts.Dependents, 100),
+        ("children", static counts => counts.Children, 100),
+        ("capacity_waits", static counts => counts.CapacityWaits, 2),
+        ("precedences", static counts => counts.Precedences, 2),
+        ("reopened_groups", static counts => counts.ReopenedGroups, 2),
+        ("cancelled_groups", static counts => counts.CancelledGroups, 10),
         ("occurrences", static counts => counts.Occurrences, 500),
         ("delayed_runs", static counts => counts.DelayedRuns, 20),
         ("merged_occurrences", static counts => counts.MergedOccurrences, 20),
@@ -186,6 +204,15 @@ internal sealed class Counts
         ("killed_uncommitted", static counts => counts.KilledUncommitted, 2),
         ("group_changes", static counts => counts.MembershipChanges, 30),
         ("killed_unapplied", static counts => counts.KilledUnapplied, 5),
+    ];
+
+    /// <summary>The same for 100 seeds with the black-box workload.</summary>
+    public static IReadOnlyList<(string Name, Func<Counts, int> Of, int PerHundred)> BlackBoxMinima { get; } =
+    [
+        ("capacity_waits", static counts => counts.CapacityWaits, 20),
+        ("precedences", static counts => counts.Precedences, 20),
+        ("reopened_groups", static counts => counts.ReopenedGroups, 10),
+        ("cancelled_groups", static counts => counts.CancelledGroups, 20),
     ];
 
     public void Add(Counts other)

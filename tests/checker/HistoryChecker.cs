@@ -19,6 +19,7 @@ internal sealed class HistoryChecker : IDisposable
     private readonly RepeatRules _repeats;
     private readonly KeyRules _keys;
     private readonly SaveRules _saves;
+    private readonly FamilyRules _families;
     private readonly MoveRules _moves;
     private readonly OccurrenceRules _occurrences;
     private readonly FixedDelayRules _delays;
@@ -41,6 +42,7 @@ internal sealed class HistoryChecker : IDisposable
         _repeats = new RepeatRules(jobs, Counts);
         _keys = new KeyRules(jobs, Counts);
         _saves = new SaveRules(jobs, Counts);
+        _families = new FamilyRules(jobs, Counts);
         _moves = new MoveRules(jobs);
         _occurrences = new OccurrenceRules(jobs, Counts);
         _delays = new FixedDelayRules(Counts);
@@ -53,7 +55,7 @@ internal sealed class HistoryChecker : IDisposable
 
     public Counts Counts { get; }
 
-    /// <summary>Number of unfinished runs plus pending follow-up jobs.</summary>
+    /// <summary>Number of unfinished runs plus pending follow-ups and changes of children.</summary>
     public int LiveCount => _moves.LiveCount + _referenceReplica.OwedCount;
 
     /// <summary>
@@ -107,6 +109,7 @@ internal sealed class HistoryChecker : IDisposable
                 Rule.Hold("P1", _referenceReplica.OwedCount == 0,
                     $"{_referenceReplica.OwedCount} jobs are owed and were not made.");
                 _calls.CheckRest();
+                _families.CheckRest(_referenceReplica.ClockMs);
                 break;
             default:
                 TakeFromOutside(seen);
@@ -170,57 +173,8 @@ internal sealed class HistoryChecker : IDisposable
         {
             _keys.Check(fact);
             _saves.Check(fact);
-            switch (fact)
-            {
-                case JobSubmitted submitted:
-                    _submits.Check(submitted, entry.Index, entry.ClockMs);
-                    break;
-                case JobCancelled cancelled:
-                    _submits.Check(cancelled, entry.Index);
-                    break;
-                case JobChanged changed:
-                    _submits.Check(changed, entry.Index);
-                    _moves.Check(changed, entry.Index);
-                    break;
-                case RunRequeued requeued:
-                    _submits.Check(requeued, entry.ClockMs);
-                    break;
-                case NamespaceDeleted deleted:
-                    _jobs.Forget(deleted.Name);
-                    break;
-                case RunDueAgain due:
-                    _jobs.RunOf(due.Seq).DueMs = due.DueMs;
-                    break;
-                case TimeRewound back:
-                    _occurrences.Check(back, entry.ClockMs);
-                    break;
-                case RunStarted started:
-                    _triggers.Check(started);
-                    _occurrences.Check(started);
-                    break;
-                case ScheduleDefined defined:
-                    _occurrences.Check(defined, entry.LatestMs);
-                    break;
-                case OccurrencesEnded ended:
-                    _occurrences.Check(ended, entry.Index, entry.LatestMs);
-                    break;
-                case ScheduleGone gone:
-                    _occurrences.Check(gone);
-                    break;
-                case LeaseExpired expired:
-                    _leases.Check(expired);
-                    break;
-                case LeaseGranted granted:
-                    _leases.Check(granted, entry.ClockMs, entry.At);
-                    break;
-                case AckApplied given:
-                    _leases.Check(given);
-                    break;
-                case SessionEnded ended:
-                    _sessions.End(ended.Session, entry.At);
-                    _leases.Check(ended);
-                    break;
-            }
+            Take(fact, entry);
+            _families.Check(fact, entry.Index);
         }
 
         Array.ForEach(entry.Facts, _repeats.Check);
@@ -228,5 +182,60 @@ internal sealed class HistoryChecker : IDisposable
         _orders.Check(entry);
         _moved.Check(entry);
         _moves.Check(entry);
+    }
+
+    private void Take(Fact fact, EntryApplied entry)
+    {
+        switch (fact)
+        {
+            case JobSubmitted submitted:
+                _submits.Check(submitted, entry.Index, entry.ClockMs);
+                break;
+            case JobCancelled cancelled:
+                _submits.Check(cancelled, entry.Index);
+                break;
+            case JobChanged changed:
+                _submits.Check(changed, entry.Index);
+                _moves.Check(changed, entry.Index);
+                break;
+            case RunRequeued requeued:
+                _submits.Check(requeued, entry.ClockMs);
+                break;
+            case NamespaceDeleted deleted:
+                _jobs.Forget(deleted.Name);
+                break;
+            case RunDueAgain due:
+                _jobs.RunOf(due.Seq).DueMs = due.DueMs;
+                break;
+            case TimeRewound back:
+                _occurrences.Check(back, entry.ClockMs);
+                break;
+            case RunStarted started:
+                _triggers.Check(started);
+                _occurrences.Check(started);
+                break;
+            case ScheduleDefined defined:
+                _occurrences.Check(defined, entry.LatestMs);
+                break;
+            case OccurrencesEnded ended:
+                _occurrences.Check(ended, entry.Index, entry.LatestMs);
+                break;
+            case ScheduleGone gone:
+                _occurrences.Check(gone);
+                break;
+            case LeaseExpired expired:
+                _leases.Check(expired);
+                break;
+            case LeaseGranted granted:
+                _leases.Check(granted, entry.ClockMs, entry.At);
+                break;
+            case AckApplied given:
+                _leases.Check(given);
+                break;
+            case SessionEnded ended:
+                _sessions.End(ended.Session, entry.At);
+                _leases.Check(ended);
+                break;
+        }
     }
 }

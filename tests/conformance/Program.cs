@@ -16,7 +16,7 @@ using var listener = new ActivityListener
 ActivitySource.AddActivityListener(listener);
 
 var (database, workerName) = args is [var connection, "--workload", var name] ? (connection, name) : (null, "");
-var catalog = database is not null ? new JobCatalog().Add<ScriptedHandler, Scripted>() : new JobCatalog()
+var catalog = database is not null ? new JobCatalog().Add<ScriptedHandler, Scripted, string>() : new JobCatalog()
     .Add<Handlers, Add, Reply>()
     .Add<Handlers, Twice, Reply>()
     .Add<Handlers, Hold, Reply>()

@@ -1,94 +1,127 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Npgsql;
 using Sched.Hosting;
 using Sched.Sdk;
 
 namespace Sched.Tests.ConformanceDriver;
 
-internal sealed record Step(string Outcome, int Ms, bool Saves = false, Step[]? Children = null, int WaitMs = 0);
+internal sealed record Behavior(string Outcome, int Ms, bool Saves = false, int Skips = 0, bool Catches = false);
 
+internal sealed record Stage(int Ms, Scripted[]? Children = null, string[]? Targets = null);
+
+/// <summary>A script. It is written as it was read, so that all drivers submit the same children.</summary>
 [Job("scripted")]
-internal sealed record Scripted(Step[] Steps);
+internal sealed record Scripted(
+    JsonElement Behaviors,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JsonElement? Stages = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Padding = null) : IReturns<string>;
 
 /// <summary>An outbox operation in a request.</summary>
 internal sealed record OutboxStep(JsonElement? Spec, string UniqueKey, string Schedule);
 
-/// <summary>What a scripted handler saves.</summary>
-internal sealed record ScriptState(string Token, bool Waited);
-
 /// <summary>Follows a job's script.</summary>
-internal sealed class ScriptedHandler(IJobClient jobs) : IJob<Scripted>
+internal sealed class ScriptedHandler : IJob<Scripted, string>
 {
     public static string Now => (TimeProvider.System.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalMilliseconds
         .ToString(CultureInfo.InvariantCulture);
 
-    public async Task RunAsync(Scripted message, JobContext job, CancellationToken cancellationToken)
+    public async Task<string> RunAsync(Scripted message, JobContext job, CancellationToken cancellationToken)
     {
-        var (step, time) = (message.Steps[job.FencingToken % 101 % message.Steps.Length], TimeProvider.System);
-        var state = job.SavedState.IsEmpty
-            ? new ScriptState("0", Waited: false)
-            : JsonSerializer.Deserialize<ScriptState>(job.SavedState.Span, JsonSerializerOptions.Web)!;
-        Console.WriteLine($"start {job.FencingToken} {Now} {job.Attempt} {job.Queue} {job.Id}");
-        Console.WriteLine($"state {job.FencingToken} {state.Token}");
-        await Task.Delay(TimeSpan.FromMilliseconds(step.Ms), time, CancellationToken.None);
+        var behaviors = message.Behaviors.Deserialize<Behavior[]>(JsonSerializerOptions.Web)!;
+        var (behavior, token) = (behaviors[job.FencingToken % 101 % behaviors.Length], $"{job.FencingToken}");
         var outcome = "Stopped";
-        List<string> children;
+        Console.WriteLine($"start {token} {Now} {job.Attempt} {job.Queue} {job.Id}");
         try
         {
-            children = await SaveAndSubmitAsync(job, step, state.Waited);
-            outcome = children.Count > 0 && !state.Waited ? "Suspended" : step.Outcome;
+            await (behaviors.Any(static each => each.Saves)
+                ? job.StepAsync("cursor", RunWithCursorAsync, CancellationToken.None)
+                : RunStagesAsync());
+            outcome = behavior.Outcome;
+            return outcome == "Success" ? token : throw ErrorOf(outcome);
+        }
+        catch (ChildFailedException)
+        {
+            Console.WriteLine($"child-failed {token}");
+            outcome = "Fail";
+            throw;
+        }
+        catch (SchedException error) when (!error.IsTransient && error.Reason != ErrorReasons.LeaseLost)
+        {
+            Console.WriteLine($"stage-rejected {token} {error.Reason}");
+            throw ErrorOf(outcome = "Fail");
         }
         finally
         {
-            Console.WriteLine($"end {job.FencingToken} {Now} {outcome}");
+            Console.WriteLine($"end {token} {Now} {outcome}");
         }
 
-        if (outcome == "Suspended")
+        async Task RunWithCursorAsync()
         {
-            await job.SuspendAsync(
-                StateOf(job, waited: true), WaitTargets.ForJobs(children), TimeSpan.FromMilliseconds(step.WaitMs),
-                cancellationToken: CancellationToken.None);
-        }
-
-        if (outcome != "Success")
-        {
-            throw outcome switch
+            Console.WriteLine($"state {token} {job.GetCursor<string>() ?? "0"}");
+            await WaitAsync(behavior.Ms);
+            if (behavior.Saves)
             {
-                "Fail" => new JobFailedException("Never."),
-                "Snooze" => new JobSnoozeException(TimeSpan.FromSeconds(1), "Too early."),
-                "RateLimited" => new JobRateLimitedException(TimeSpan.FromSeconds(2)),
-                _ => new InvalidOperationException("Not now."),
-            };
+                var sent = Now;
+                await job.SaveCursorAsync(token, CancellationToken.None);
+                Console.WriteLine($"saved {token} {sent}");
+            }
+
+            if (behavior.Outcome != "Success")
+            {
+                throw ErrorOf(outcome = behavior.Outcome);
+            }
+        }
+
+        async Task RunStagesAsync()
+        {
+            await WaitAsync(behavior.Ms);
+            var stages = message.Stages?.Deserialize<Stage[]>(JsonSerializerOptions.Web) ?? [];
+            foreach (var (index, stage) in stages.SkipLast(behavior.Skips).Index())
+            {
+                Console.WriteLine($"stage {token} {Now}");
+                var values = await RunStageAsync(job, $"s{index}", stage, behavior.Catches);
+                Console.WriteLine(string.Join(' ', ["returned", token, .. values]));
+            }
         }
     }
 
-    private static byte[] StateOf(JobContext job, bool waited) =>
-        JsonSerializer.SerializeToUtf8Bytes(new ScriptState($"{job.FencingToken}", waited), JsonSerializerOptions.Web);
-
-    // Returns the IDs of the children.
-    private async Task<List<string>> SaveAndSubmitAsync(JobContext job, Step step, bool waited)
+    private static async Task<IEnumerable<string>> RunStageAsync(JobContext job, string name, Stage stage, bool catches)
     {
-        if (step.Saves)
+        var duration = TimeSpan.FromMilliseconds(stage.Ms);
+        if (stage.Children is { } children)
         {
-            var sent = Now;
-            await job.SaveStateAsync(StateOf(job, waited));
-            Console.WriteLine($"saved {job.FencingToken} {sent}");
+            var options = new JobOptions { Queue = "plain", Delay = stage.Ms > 0 ? duration : null };
+            return catches
+                ? (await job.RunChildrenWithOutcomesAsync<Scripted, string>(name, children, options))
+                    .Select(static each => each.IsSuccess ? each.Result : "0")
+                : await job.RunChildrenAsync<Scripted, string>(name, children, options);
         }
 
-        var children = new List<string>();
-        foreach (var each in step.Children ?? [])
+        return [await job.StepAsync(name, async () =>
         {
-            var name = $"c{children.Count}";
-            var child = await jobs.EnqueueAsync(
-                new Scripted([each]), new JobOptions { Id = name, ChildOf = job, Queue = "plain" });
-            var kind = child.IsDuplicate ? "duplicate" : "new";
-            Console.WriteLine($"child {job.FencingToken} {name} {child.Id} {kind}");
-            children.Add(child.Id);
-        }
-
-        return children;
+            Console.WriteLine($"ran {job.FencingToken}");
+            await (stage.Targets is { } jobs
+                ? job.WaitForAsync(WaitTargets.ForJobs(jobs), duration)
+                : WaitAsync(stage.Ms));
+            return $"{job.FencingToken}";
+        })];
     }
+
+    private static Task WaitAsync(int ms)
+    {
+        var time = TimeProvider.System;
+        return Task.Delay(TimeSpan.FromMilliseconds(ms), time, CancellationToken.None);
+    }
+
+    private static Exception ErrorOf(string outcome) => outcome switch
+    {
+        "Fail" => new JobFailedException("Never."),
+        "Snooze" => new JobSnoozeException(TimeSpan.FromSeconds(1), "Too early."),
+        "RateLimited" => new JobRateLimitedException(TimeSpan.FromSeconds(2)),
+        _ => new InvalidOperationException("Not now."),
+    };
 }
 
 /// <summary>Reports the responses to the worker's acks.</summary>

@@ -6,7 +6,16 @@ import { context, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BasicTracerProvider } from "@opentelemetry/sdk-trace-base";
-import { Fail, JobFailedError, RateLimited, Sched, SchedError, Snooze, SubmitManyError } from "schedclient";
+import {
+  ChildFailed,
+  Fail,
+  JobFailedError,
+  RateLimited,
+  Sched,
+  SchedError,
+  Snooze,
+  SubmitManyError,
+} from "schedclient";
 
 const CLIENT = "node";
 const TUNING = { retry: { maxAttempts: 4, delays: ["5s", "1m"] }, runTimeout: "2m" };
@@ -36,23 +45,73 @@ function begin(job, value) {
 
 const sumOf = (targets) => targets.reduce((sum, each) => sum + each.result().value, 0);
 
-// Returns the children.
-async function saveAndSubmit(job, step, waited) {
-  if (step.saves) {
-    const sent = Date.now();
-    await job.save({ token: `${job.fencingToken}`, waited });
-    console.log(`saved ${job.fencingToken} ${sent}`);
+// Returns the step's value, or the children's results.
+async function runStage(job, name, { ms, children, targets }, catches) {
+  if (children) {
+    const group = [name, definitions.scripted, children, { queue: "plain", ...(ms > 0 && { delay: `${ms}ms` }) }];
+    if (!catches) return job.runChildren(...group);
+    return (await job.runChildrenWithOutcomes(...group)).map((each) => (each.succeeded ? each.result() : "0"));
   }
 
-  const children = [];
-  for (const each of step.children ?? []) {
-    const child = { of: job, name: `c${children.length}` };
-    const { id, duplicate } = await definitions.scripted.submit({ steps: [each] }, { queue: "plain", child });
-    console.log(`child ${job.fencingToken} ${child.name} ${id} ${duplicate ? "duplicate" : "new"}`);
-    children.push(id);
-  }
+  const step = async () => {
+    console.log(`ran ${job.fencingToken}`);
+    await (targets ? job.waitFor({ jobs: targets, timeout: `${ms}ms` }) : setTimeout(ms));
+    return `${job.fencingToken}`;
+  };
+  return [await job.step(name, step)];
+}
 
-  return children;
+async function runScript({ behaviors, stages = [] }, job) {
+  const token = `${job.fencingToken}`;
+  const behavior = behaviors[Number(job.fencingToken % 101n) % behaviors.length];
+  let outcome = "Stopped";
+  const throwUnlessSuccess = () => {
+    if (behavior.outcome === "Success") return;
+    outcome = behavior.outcome;
+    throw {
+      Fail: new Fail("Never."),
+      Snooze: new Snooze("1s"),
+      RateLimited: new RateLimited("2s"),
+      Retry: new Error("Not now."),
+    }[outcome];
+  };
+  const runWithCursor = async () => {
+    console.log(`state ${token} ${job.cursor ?? 0}`);
+    await setTimeout(behavior.ms);
+    if (behavior.saves) {
+      const sent = Date.now();
+      await job.saveCursor(token);
+      console.log(`saved ${token} ${sent}`);
+    }
+
+    throwUnlessSuccess();
+  };
+  console.log(`start ${token} ${Date.now()} ${job.attempt} ${job.queue} ${job.id}`);
+  try {
+    await (behaviors.some((each) => each.saves) ? job.step("cursor", runWithCursor) : setTimeout(behavior.ms));
+    for (const [index, stage] of stages.slice(0, stages.length - (behavior.skips ?? 0)).entries()) {
+      console.log(`stage ${token} ${Date.now()}`);
+      console.log(["returned", token, ...(await runStage(job, `s${index}`, stage, behavior.catches))].join(" "));
+    }
+
+    throwUnlessSuccess();
+    outcome = "Success";
+    return token;
+  } catch (error) {
+    const isRejection = error instanceof SchedError ? !error.transient : error instanceof Fail;
+    if (error instanceof ChildFailed) {
+      console.log(`child-failed ${token}`);
+      outcome = "Fail";
+    } else if (outcome === "Stopped" && isRejection && error.reason !== "LEASE_LOST") {
+      console.log(`stage-rejected ${token} ${error.reason ?? error.message.match(/[A-Z]+_[A-Z_]+/) ?? "UNKNOWN"}`);
+      outcome = "Fail";
+      throw new Fail("Never.");
+    }
+
+    throw error;
+  } finally {
+    console.log(`end ${token} ${Date.now()} ${outcome}`);
+  }
 }
 
 const definitions = {
@@ -79,31 +138,7 @@ const definitions = {
   limited: sched.job("limited", { queue }, () => {
     throw new RateLimited("30m");
   }),
-  scripted: sched.job("scripted", { queue }, async ({ steps }, job) => {
-    const step = steps[Number(job.fencingToken % 101n) % steps.length];
-    const { token, waited } = job.savedState ?? { token: "0", waited: false };
-    const end = (outcome) => console.log(`end ${job.fencingToken} ${Date.now()} ${outcome}`);
-    console.log(`start ${job.fencingToken} ${Date.now()} ${job.attempt} ${job.queue} ${job.id}`);
-    console.log(`state ${job.fencingToken} ${token}`);
-    await setTimeout(step.ms);
-    const jobs = await saveAndSubmit(job, step, waited).catch((error) => {
-      end("Stopped");
-      throw error;
-    });
-    if (jobs.length > 0 && !waited) {
-      end("Suspended");
-      await job.suspend({ token: `${job.fencingToken}`, waited: true }, { jobs, timeout: `${step.waitMs}ms` });
-    }
-
-    end(step.outcome);
-    const error = {
-      Fail: new Fail("Never."),
-      Snooze: new Snooze("1s"),
-      RateLimited: new RateLimited("2s"),
-      Retry: new Error("Not now."),
-    }[step.outcome];
-    if (error) throw error;
-  }),
+  scripted: sched.job("scripted", { queue }, runScript),
   sumParents: sched.job("sumParents", { queue }, async (_, job) =>
     begin(job, 1 + sumOf(await job.dependencies())),
   ),

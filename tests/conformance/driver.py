@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import re
 import signal
 import sys
 import threading
@@ -16,6 +17,7 @@ from opentelemetry.sdk.trace import TracerProvider
 
 from schedclient import (
     AsyncSched,
+    ChildFailed,
     Fail,
     JobFailedError,
     RateLimited,
@@ -138,44 +140,77 @@ def tick() -> Reply:
     return begin(0)
 
 
-def save_and_submit(job, step, waited):
-    """Returns the children."""
-    if step.get("saves"):
-        sent = time.time() * 1000
-        job.save({"token": str(job.fencing_token), "waited": waited})
-        write(f"saved {job.fencing_token} {sent}")
-    children = []
-    for index, child in enumerate(step.get("children") or []):
-        handle = blocking.submit("scripted", {"steps": [child]}, queue="plain", child=f"c{index}")
-        write(f"child {job.fencing_token} c{index} {handle.id} {KINDS[handle.duplicate]}")
-        children.append(handle.id)
-    return children
+def run_stage(job, name, stage, catches):
+    """Returns the step's value, or the children's results."""
+    if "children" in stage:
+        options = {"queue": "plain"} | ({"delay": stage["ms"] / 1000} if stage["ms"] else {})
+        children = [blocking.prepare("scripted", each, **options) for each in stage["children"]]
+        if not catches:
+            return job.run_children(name, children)
+        return [each.result() if each.succeeded else "0" for each in job.run_children_with_outcomes(name, children)]
+
+    def step():
+        write(f"ran {job.fencing_token}")
+        if "targets" in stage:
+            job.wait_for(stage["targets"], timeout=stage["ms"] / 1000)
+        else:
+            time.sleep(stage["ms"] / 1000)
+        return str(job.fencing_token)
+
+    return [job.step(name, step)]
 
 
 @sched.job(queue=CLIENT)
-def scripted(steps: list[dict]) -> None:
+def scripted(behaviors: list[dict], stages: list[dict] | None = None) -> str:
     job = current_job()
-    step = steps[job.fencing_token % 101 % len(steps)]
-    write(f"start {job.fencing_token} {time.time() * 1000} {job.attempt} {job.queue} {job.id}")
-    state = job.saved_state or {"token": "0", "waited": False}
-    write(f"state {job.fencing_token} {state['token']}")
-    time.sleep(step["ms"] / 1000)
+    behavior, token, outcome = behaviors[job.fencing_token % 101 % len(behaviors)], str(job.fencing_token), "Stopped"
+
+    def raise_unless_success():
+        nonlocal outcome
+        if behavior["outcome"] != "Success":
+            outcome = behavior["outcome"]
+            raise {
+                "Fail": Fail("Never."),
+                "Snooze": Snooze("1s"),
+                "RateLimited": RateLimited("2s"),
+                "Retry": RuntimeError("Not now."),
+            }[outcome]
+
+    def run_with_cursor():
+        write(f"state {token} {job.cursor or 0}")
+        time.sleep(behavior["ms"] / 1000)
+        if behavior.get("saves"):
+            sent = time.time() * 1000
+            job.save_cursor(token)
+            write(f"saved {token} {sent}")
+        raise_unless_success()
+        return ""
+
+    write(f"start {token} {time.time() * 1000} {job.attempt} {job.queue} {job.id}")
     try:
-        children = save_and_submit(job, step, state["waited"])
-    except BaseException:
-        write(f"end {job.fencing_token} {time.time() * 1000} Stopped")
+        if any(each.get("saves") for each in behaviors):
+            job.step("cursor", run_with_cursor)
+        else:
+            time.sleep(behavior["ms"] / 1000)
+        for index, stage in enumerate(stages[: len(stages) - behavior.get("skips", 0)] if stages else []):
+            write(f"stage {token} {time.time() * 1000}")
+            write(" ".join(["returned", token, *run_stage(job, f"s{index}", stage, behavior.get("catches"))]))
+        raise_unless_success()
+        outcome = "Success"
+        return token
+    except ChildFailed:
+        write(f"child-failed {token}")
+        outcome = "Fail"
         raise
-    if children and not state["waited"]:
-        write(f"end {job.fencing_token} {time.time() * 1000} Suspended")
-        job.suspend({"token": str(job.fencing_token), "waited": True}, children, timeout=step["waitMs"] / 1000)
-    write(f"end {job.fencing_token} {time.time() * 1000} {step['outcome']}")
-    if step["outcome"] != "Success":
-        raise {
-            "Fail": Fail("Never."),
-            "Snooze": Snooze("1s"),
-            "RateLimited": RateLimited("2s"),
-            "Retry": RuntimeError("Not now."),
-        }[step["outcome"]]
+    except (Fail, SchedError) as error:
+        reason = getattr(error, "reason", None) or next(iter(re.findall("[A-Z]+_[A-Z_]+", str(error))), "UNKNOWN")
+        if outcome != "Stopped" or reason == "LEASE_LOST" or getattr(error, "transient", False):
+            raise
+        write(f"stage-rejected {token} {reason}")
+        outcome = "Fail"
+        raise Fail("Never.") from error
+    finally:
+        write(f"end {token} {time.time() * 1000} {outcome}")
 
 
 sched.schedule("python-tick", tick.prepare(), cron="0 4 1 1 *", time_zone="Europe/Berlin")

@@ -21,7 +21,7 @@ internal sealed class WorkloadRunner : IDisposable
         .. Enum.GetValues<Feature>().Except(
         [
             Feature.SlowHandlers, Feature.Quotas, Feature.Deletions, Feature.KeySettings, Feature.SavedState,
-            Feature.Dependencies, Feature.Suspensions, Feature.ForcedMoves, Feature.StartOvers,
+            Feature.Dependencies, Feature.Suspensions, Feature.Families, Feature.ForcedMoves, Feature.StartOvers,
         ]),
     ];
 

@@ -116,10 +116,10 @@ internal sealed class Campaign(TextWriter output, string failuresDirectory, bool
     public bool IsConclusive(CampaignResult campaignResult)
     {
         var isConclusive = true;
-        foreach (var (name, of, perHundred) in isBlackBox ? [] : Counts.Minima)
+        foreach (var (name, of, perHundred) in isBlackBox ? Counts.BlackBoxMinima : Counts.Minima)
         {
             var (seen, expected) = (of(campaignResult.Counts), perHundred * campaignResult.Seeds / 100);
-            isConclusive &= seen >= expected || campaignResult.Seeds < 100;
+            isConclusive &= seen >= expected || campaignResult.Seeds < (isBlackBox ? 50 : 100);
             output.WriteLine($"  {name,-20} {seen,8} of at least {expected}");
         }
 

@@ -55,6 +55,7 @@ internal sealed partial class World : IDisposable
         _checker = new HistoryChecker(ClockError, Counts);
         Jobs = new JobRegistry(Options);
         _types = new JobTypeMonitor(this);
+        Families = new FamilyMonitor(Counts);
         Restores = new RestoredClusters(Options.Seed, Timeline, Counts);
         Network.Observe = new SessionMonitor(this).Observe;
         Raft.Elected += OnElected;
@@ -91,6 +92,8 @@ internal sealed partial class World : IDisposable
     public Counts Counts { get; } = new();
 
     public JobRegistry Jobs { get; }
+
+    public FamilyMonitor Families { get; }
 
     /// <summary>Returns whether this kind of fault is planned in this run.</summary>
     public bool HasFault(FaultKind kind) => Array.Exists(_plan.Faults, fault => fault.Kind == kind);
@@ -248,6 +251,11 @@ internal sealed partial class World : IDisposable
             StartClient(number);
         }
 
+        if (Options.HasWaits)
+        {
+            new ClientActor(this, NewProcess("family-operator", 0)).KeepFamiliesMoving();
+        }
+
         PlanZones();
         if (_script is not null)
         {
@@ -270,7 +278,7 @@ internal sealed partial class World : IDisposable
 
         if (_isBootstrapped && _isHealed && Options.HasWaits)
         {
-            new ClientActor(this, NewProcess("parent-operator", 0)).KeepFailedParentsCancelled();
+            new ClientActor(this, NewProcess("dependency-operator", 0)).KeepFailedDependenciesCancelled();
         }
 
         if (_isBootstrapped && _isHealed && Options.IsOrdered)

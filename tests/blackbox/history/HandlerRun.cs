@@ -9,7 +9,7 @@ internal enum HandlerOutcome
     Snooze,
     RateLimited,
 
-    /// <summary>The handler asked to wait for its children.</summary>
+    /// <summary>The handler asked to wait for other jobs or its children, or had to wait for capacity.</summary>
     Suspended,
 
     /// <summary>The handler was asked to stop, and stopped.</summary>
@@ -31,9 +31,6 @@ internal sealed class WorkerProcess(string name, int slots)
 
     public bool HasExited { get; set; }
 }
-
-/// <summary>A handler's acknowledged submission of a child.</summary>
-internal sealed record ChildSubmission(HandlerRun Run, string Name, string Id, bool IsDuplicate);
 
 /// <summary>One call of a handler.</summary>
 internal sealed record HandlerRun(
@@ -59,9 +56,13 @@ internal sealed record HandlerRun(
     /// <summary>When the handler sent its save; null unless the save was acknowledged.</summary>
     public DateTimeOffset? AcceptedSaveSent { get; set; }
 
+    /// <summary>The stages of its script that the handler has reached, in order.</summary>
+    public List<StageRun> Stages { get; } = [];
+
     public override string ToString() =>
         $"{Worker.Name} starts attempt {Attempt} in '{Queue}' with token {Token}"
         + (ReceivedSave > 0 ? $" and the state of {ReceivedSave}" : "")
+        + string.Concat(Stages.Select(static (stage, index) => $", {Stage.NameOf(index)} {stage}"))
         + (AcceptedSaveSent is null ? " -> " : $", saves at {AcceptedSaveSent:HH:mm:ss.fff} -> ")
         + (Outcome is null ? "no end" : $"{Outcome} at {End:HH:mm:ss.fff}")
         + (SuccessAccepted is null ? "" : ", accepted") + (AckRejection is null ? "" : $", {AckRejection}");

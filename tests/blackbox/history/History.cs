@@ -29,8 +29,6 @@ internal sealed class History(Func<DateTimeOffset> clock)
 
     public List<HandlerRun> Runs { get; } = [];
 
-    public List<ChildSubmission> Children { get; } = [];
-
     public List<InjectedFault> Faults { get; } = [];
 
     /// <summary>The current time. It increases with every call, so that it also orders simultaneous events.</summary>
@@ -57,8 +55,6 @@ internal sealed class History(Func<DateTimeOffset> clock)
     public WorkerProcess AddWorker(WorkerProcess worker) => Add(Workers, worker);
 
     public HandlerRun AddRun(HandlerRun run) => Add(Runs, run);
-
-    public void AddChild(ChildSubmission child) => Add(Children, child);
 
     /// <summary>Records a fault that starts now.</summary>
     public void AddFault(string description, TimeSpan duration, TimeSpan clockError = default) =>

@@ -42,6 +42,23 @@ internal sealed class JobHistory(string id)
     /// <summary>Whether the job is a run of a schedule whose overlap policy can cancel it by force.</summary>
     public bool MayBeTerminated { get; set; }
 
+    /// <summary>The job that created this child; null for other jobs.</summary>
+    public JobHistory? Parent { get; set; }
+
+    /// <summary>The children that a read found, including those from before the job started over.</summary>
+    public List<JobHistory> Children { get; } = [];
+
+    public IEnumerable<JobHistory> Ancestors => Parent is null ? [] : Parent.Ancestors.Prepend(Parent);
+
+    public ChildOrigin? Origin => Final?.ChildOf;
+
+    /// <summary>Null if the job has another payload, or none is known.</summary>
+    public Script? Script => field ??= Spec.Payload.Span.StartsWith("{\"behaviors\""u8)
+        ? Script.Parse(Spec.Payload.Span)
+        : null;
+
+    public Stage[] Stages => Script?.Stages ?? [];
+
     /// <summary>The last read that found the job.</summary>
     public Call? FinalRead => Reads.FindLast(static read => FoundBy(read) is not null);
 
@@ -54,7 +71,7 @@ internal sealed class JobHistory(string id)
     public DateTimeOffset Accepted => Submissions.Where(static each => each.IsAccepted)
         .Select(static each => each.Call.End).DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
 
-    /// <summary>For a follow-up, the field of its parent that defined it; see <see cref="Labels.Role"/>.</summary>
+    /// <summary>For a follow-up, the field of its predecessor that defined it; see <see cref="Labels.Role"/>.</summary>
     public string Role => Spec.Labels.GetValueOrDefault(Labels.Role, "");
 
     public string Batch => Spec.Batch.Length > 0 ? Spec.Batch : Final?.BatchName ?? "";
@@ -72,8 +89,11 @@ internal sealed class JobHistory(string id)
 
     public bool IsUnfinished => Final?.State is JobState.Scheduled or JobState.Ready or JobState.Leased;
 
-    /// <summary>Whether the last read shows that the job waits for its parents.</summary>
-    public bool IsHeld => Final is { } job && WaitsForParents(job);
+    /// <summary>Whether the last read shows that the job waits for its dependencies.</summary>
+    public bool IsHeld => Final is { } job && WaitsForDependencies(job);
+
+    /// <summary>Whether the last read shows that the job waits for its children or for capacity.</summary>
+    public bool WaitsWithoutTimeout => Final is { State: JobState.Scheduled, Suspended: true, DueAt: null };
 
     /// <summary>Whether the job can have been dead or unknown at some time. A read must have found it.</summary>
     public bool MayHaveDied => Runs.Exists(static run => run.Outcome == HandlerOutcome.Fail)
@@ -92,6 +112,8 @@ internal sealed class JobHistory(string id)
     public IEnumerable<JobChange> Requeues =>
         Changes.Where(static change => change.Kind is ChangeKind.Requeue or ChangeKind.Reschedule);
 
+    public IEnumerable<JobChange> StartOvers => Changes.Where(static change => change.StartsOver);
+
     /// <summary>The fencing tokens that a worker or the last read has seen.</summary>
     public IEnumerable<long> AllTokens => Tokens.Union(Runs.Select(static run => run.Token));
 
@@ -109,8 +131,8 @@ internal sealed class JobHistory(string id)
     /// <summary>The job that a read found. After a job's retention, its batch keeps only its outcome.</summary>
     public static Job? FoundBy(Call read) => read.Response is Job { Spec.Queue.Length: > 0 } job ? job : null;
 
-    /// <summary>Whether a response of GetJob shows that the job waits for its parents.</summary>
-    public static bool WaitsForParents(Job job) =>
+    /// <summary>Whether a response of GetJob shows that the job waits for its dependencies.</summary>
+    public static bool WaitsForDependencies(Job job) =>
         job is { State: JobState.Scheduled, Suspended: false, WaitsFor.Count: > 0 };
 
     public static long LastTokenOf(Job job) =>
@@ -125,6 +147,19 @@ internal sealed class JobHistory(string id)
 
     /// <summary>How the job's history says that a lease ended.</summary>
     public AttemptOutcome? RecordOf(HandlerRun run) => LeaseOf(run)?.Outcome;
+
+    /// <summary>The handlers that reached a stage of the script, by fencing token.</summary>
+    public IEnumerable<(HandlerRun Run, StageRun Stage)> CallsOf(int stage) =>
+        Runs.Where(run => run.Stages.Count > stage).Select(run => (run, run.Stages[stage]));
+
+    public Stage? LastStageOf(HandlerRun run) => Stages.ElementAtOrDefault(run.Stages.Count - 1);
+
+    /// <summary>Whether a suspension ended this handler's lease, and the next lease has a higher attempt.</summary>
+    public bool WasChargedForSuspension(HandlerRun run) => RecordOf(run) == AttemptOutcome.Suspended
+        && Runs.Find(each => each.Token > run.Token) is { } next && next.Attempt > run.Attempt
+        && !Tokens.Any(token => run.Token < token && token < next.Token);
+
+    public bool MayHaveStartedOverBefore(HandlerRun run) => StartOvers.Any(change => change.Start < run.Start);
 
     /// <summary>Whether the job died between two leases, and every requeue made it start over.</summary>
     public bool StartedOverBetween(long earlier, long later) => Requeues.All(static change => change.StartsOver)

@@ -7,7 +7,7 @@ internal sealed class Observations
 {
     private readonly Dictionary<string, JobHistory> _jobs = [];
     private readonly Dictionary<string, ScheduleHistory> _schedules = [];
-    private readonly ILookup<(string Parent, string Role), JobHistory> _followUps;
+    private readonly ILookup<(string Predecessor, string Role), JobHistory> _followUps;
     private readonly Call[] _levels;
 
     public Observations(History history)
@@ -28,7 +28,6 @@ internal sealed class Observations
             JobOf(run.JobId).Runs.Add(run);
         }
 
-        history.Children.ForEach(child => JobOf(child.Id));
         foreach (var job in Jobs.Where(static job => job.Final is { Schedule.Length: > 0 }))
         {
             ScheduleOf(job.Final!.Schedule).Jobs.Add(job);
@@ -37,7 +36,9 @@ internal sealed class Observations
 
         NoteChangesOfMany();
         NoteCancelRequests();
-        _followUps = Jobs.Where(static job => job.Role.Length > 0).ToLookup(static job => (ParentOf(job), job.Role));
+        NoteFamilies();
+        _followUps = Jobs.Where(static job => job.Role.Length > 0)
+            .ToLookup(static job => (PredecessorOf(job), job.Role));
         Members = Jobs.Where(static job => job.Final is not null).ToLookup(static job => job.Batch);
     }
 
@@ -54,15 +55,18 @@ internal sealed class Observations
 
     public WrongClocks Clocks { get; }
 
-    /// <summary>The ID of a follow-up's parent job, or the name of its parent batch.</summary>
-    public static string ParentOf(JobHistory followUp) => followUp.Spec.Headers.GetValueOrDefault(
+    /// <summary>The quotas with which the namespace was created; null if it has none.</summary>
+    public NamespaceLimits? Quotas => CallsOf<PutNamespaceRequest>().FirstOrDefault().Request?.Limits;
+
+    /// <summary>The ID of the job, or the name of the batch, that a follow-up follows.</summary>
+    public static string PredecessorOf(JobHistory followUp) => followUp.Spec.Headers.GetValueOrDefault(
         followUp.Role is Labels.OnSuccess or Labels.OnDead ? "sched-parent" : "sched-batch", "");
 
     public static string IdOf(JobSpec job) => job.Batch.Length > 0 ? $"{job.Batch}/{job.Id}" : job.Id;
 
     public JobHistory? Find(string id) => _jobs.GetValueOrDefault(id);
 
-    public JobHistory[] FollowUpsOf(string parent, string role) => [.. _followUps[(parent, role)]];
+    public JobHistory[] FollowUpsOf(string predecessor, string role) => [.. _followUps[(predecessor, role)]];
 
     /// <summary>The calls with this type of request, in the order in which they started.</summary>
     public IEnumerable<(T Request, Call Call)> CallsOf<T>() =>
@@ -194,6 +198,26 @@ internal sealed class Observations
         }
 
         static DateTimeOffset StartOf((CancelBatchRequest Request, Call Call) each) => each.Call.Start;
+    }
+
+    // An ancestor's cancel or start-over can cancel a job, and an ancestor's requeue can requeue it.
+    private void NoteFamilies()
+    {
+        JobHistory[] children = [.. Jobs.Where(static job => job.Origin is not null)];
+        foreach (var child in children)
+        {
+            child.Parent = JobOf(child.Origin!.Parent);
+            child.Parent.Children.Add(child);
+        }
+
+        foreach (var child in children.OrderBy(static child => child.Ancestors.Count()))
+        {
+            var parent = child.Parent!;
+            child.CancelRequested = parent.StartOvers.Select(static change => change.Start)
+                .Append(parent.CancelRequested).Append(child.CancelRequested).Min();
+            child.Changes.AddRange(parent.Requeues.Where(static change => !change.StartsOver)
+                .Select(static change => new JobChange(ChangeKind.Requeue, change.Call)));
+        }
     }
 
     // A schedule's deletion or overlap policy cancels its runs.

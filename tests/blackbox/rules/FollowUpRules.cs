@@ -7,14 +7,14 @@ internal static class FollowUpRules
 {
     public static IEnumerable<Finding> ExactlyOnce(Observations seen) => FindMissing(seen).Concat(
         from each in Expectations(seen)
-        let found = seen.FollowUpsOf(each.Parent, each.Role)
+        let found = seen.FollowUpsOf(each.Predecessor, each.Role)
         where found.Length > each.Max
-        select new Finding($"{each.Parent} has {found.Length} {each.Role} jobs.", [.. each.Evidence, .. found]));
+        select new Finding($"{each.Predecessor} has {found.Length} {each.Role} jobs.", [.. each.Evidence, .. found]));
 
     public static IEnumerable<Finding> FindMissing(Observations seen) =>
         from each in Expectations(seen)
-        where each.IsRequired && seen.FollowUpsOf(each.Parent, each.Role).Length == 0
-        select new Finding($"{each.Parent} has no {each.Role} job.", each.Evidence);
+        where each.IsRequired && seen.FollowUpsOf(each.Predecessor, each.Role).Length == 0
+        select new Finding($"{each.Predecessor} has no {each.Role} job.", each.Evidence);
 
     public static IEnumerable<Finding> BatchSuccess(Observations seen) =>
         from members in seen.Members
@@ -66,5 +66,5 @@ internal static class FollowUpRules
         }
     }
 
-    private sealed record Expectation(string Parent, string Role, bool IsRequired, int Max, JobHistory[] Evidence);
+    private sealed record Expectation(string Predecessor, string Role, bool IsRequired, int Max, JobHistory[] Evidence);
 }

@@ -120,24 +120,24 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     // Whether the job can be a follow-up that goes before the job that blocks its key.
     private bool MayPass(JobHistory job) => queue == Queues.Block && job.Role switch
     {
-        Labels.OnDead => jobs.Any(parent => parent.Id == Observations.ParentOf(job) && !IsPassing(parent)),
-        Labels.OnBatchFinish => jobs.Any(member => member.Batch == Observations.ParentOf(job)),
+        Labels.OnDead => jobs.Any(other => other.Id == Observations.PredecessorOf(job) && !IsPassing(other)),
+        Labels.OnBatchFinish => jobs.Any(member => member.Batch == Observations.PredecessorOf(job)),
         _ => false,
     };
 
-    // Whether the job certainly is such a follow-up, and stayed one. Its parent cannot have been one itself.
+    // Whether the job certainly is such a follow-up, and stayed one. Its predecessor cannot have been one itself.
     private bool IsPassing(JobHistory job) => job.Role == Labels.OnDead && !job.Requeues.Any()
-        && jobs.Any(parent => parent.Id == Observations.ParentOf(job) && Blocks(parent) && StaysInQueue(parent));
+        && jobs.Any(other => other.Id == Observations.PredecessorOf(job) && Blocks(other) && StaysInQueue(other));
 
     private IEnumerable<Finding> CheckPassing(JobHistory followUp)
     {
-        var (final, parent) = (followUp.Final!, Observations.ParentOf(followUp));
+        var (final, predecessor) = (followUp.Final!, Observations.PredecessorOf(followUp));
         if (followUp.Requeues.Any())
         {
             yield break;
         }
 
-        if (seen.Find(final.Behind) is { IsFailed: true } head && (head.Id == parent || head.Batch == parent)
+        if (seen.Find(final.Behind) is { IsFailed: true } head && (head.Id == predecessor || head.Batch == predecessor)
             && head.Final!.FinishedAt < final.SubmittedAt
             && !seen.Clocks.MayReorder(head.Final.FinishedAt, final.SubmittedAt))
         {

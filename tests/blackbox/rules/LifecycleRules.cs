@@ -37,8 +37,8 @@ internal static class LifecycleRules
     {
         { WaitReason: "" } => false,
 
-        // DependencyRules.NotStranded checks that the parents still hold it.
-        _ when job.IsHeld => true,
+        // DependencyRules.NotStranded checks that the dependencies still hold it, and CapacityRule.Drains the rest.
+        _ when job.IsHeld || job.WaitsWithoutTimeout => true,
         { State: JobState.Scheduled } final => final.DueAt.ToDateTimeOffset() is var due
             && due > job.FinalRead!.Start && due < job.FinalRead.Start.AddYears(1),
         { State: JobState.Ready } final => seen.Find(final.Behind) is { } head
@@ -54,7 +54,7 @@ internal static class LifecycleRules
             || job.IsAtMostOnce || job.Final.Attempts >= job.MaxAttempts,
         JobState.Unknown => job.IsSingleAttempt,
         JobState.Cancelled => job.CancelRequested < job.FinalRead!.End
-            || DependencyRules.MayBeCancelledByParent(job, seen),
+            || DependencyRules.MayBeCancelledByDependency(job, seen),
         JobState.Expired => job.Spec.StartDeadline is not null && job.Runs.Count == 0,
         _ => true,
     };

@@ -13,14 +13,14 @@ internal static class QuotaRule
 
     public static IEnumerable<Finding> SkipsNothing(Observations seen)
     {
-        if (seen.CallsOf<PutNamespaceRequest>().FirstOrDefault().Request?.Limits is not { } limits)
+        if (seen.Quotas is not { } limits)
         {
             return [];
         }
 
         // Each batch reserves its two follow-ups.
         var reserved = 2 * seen.CallsOf<OpenBatchRequest>().DistinctBy(static each => each.Request.Name).Count();
-        var jobs = reserved + PeakOf(seen, static _ => 1);
+        var jobs = reserved + PeakOf(seen, static job => 1 + MaxGroupSizeOf(job));
         var bytes = ((reserved + seen.Schedules.Count()) * MaxGeneratedBytes) + PeakOf(seen, MaxBytesOf)
             + (VersionBytes * (seen.Writes.Length + seen.History.Calls.Count(static call =>
                 call.Request is PutKeyOverrideRequest or DeleteKeyOverrideRequest or PauseKeyRequest)));
@@ -33,11 +33,27 @@ internal static class QuotaRule
                 schedule.Describe()));
     }
 
-    // The size is rounded up to a power of two.
-    private static long MaxBytesOf(JobHistory job) => job.Submissions.Count == 0 ? MaxGeneratedBytes
-        : (2 * (job.Spec.CalculateSize() + MaxMetadataBytes))
-            + (MaxWaitBytes * (job.Spec.After is { } after ? after.Jobs.Count + after.Batches.Count : 0))
-            + (job.Runs.Count > 0 ? MaxWaitBytes : 0);
+    /// <summary>The most jobs that a parent reserves at a time.</summary>
+    public static int MaxGroupSizeOf(JobHistory job) =>
+        job.Stages.Select(static stage => stage.Children?.Length ?? 0).DefaultIfEmpty().Max();
+
+    /// <summary>An upper bound for what a job adds to the byte quota, with its waits and reservations.</summary>
+    public static long MaxBytesOf(JobHistory job)
+    {
+        if (job is { Submissions.Count: 0, Parent: null })
+        {
+            return MaxGeneratedBytes;
+        }
+
+        Script[] children = [.. job.Stages.SelectMany(static stage => stage.Children ?? [])];
+        var waits = (job.Spec.After is { } after ? after.Jobs.Count + after.Batches.Count : 0)
+            + (job.Runs.Count > 0 ? 1 + children.Length + job.Stages.Sum(static each => each.Targets?.Length ?? 0) : 0);
+        return RoundedUp(job.Spec.CalculateSize()) + (MaxWaitBytes * waits)
+            + children.Sum(static child => RoundedUp(child.ToPayload().Length + MaxMetadataBytes));
+
+        // A size is rounded up to a power of two.
+        static long RoundedUp(int bytes) => 2 * (bytes + MaxMetadataBytes);
+    }
 
     // An upper bound for the total weight of the unfinished jobs at any time. A failed job keeps its saved state.
     private static long PeakOf(Observations seen, Func<JobHistory, long> weightOf)

@@ -59,7 +59,9 @@ internal static class RerunRules
         AttemptOutcome.Unsupported => false,
         AttemptOutcome.Snoozed => run.Outcome == HandlerOutcome.Snooze,
         AttemptOutcome.RateLimited => run.Outcome == HandlerOutcome.RateLimited,
-        AttemptOutcome.Suspended => run.Outcome == HandlerOutcome.Suspended,
+
+        // The handler may not learn that its last call has suspended the job.
+        AttemptOutcome.Suspended => run.Stages is [.., { IsFinished: false }],
 
         // A worker reports a failure for a handler that overruns its timeout.
         AttemptOutcome.Failed =>

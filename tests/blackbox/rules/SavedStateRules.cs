@@ -1,5 +1,3 @@
-using Sched.V1;
-
 namespace Sched.Tests.BlackBox;
 
 /// <summary>A handler saves its fencing token, so the state that an attempt receives names the saving lease.</summary>
@@ -13,8 +11,7 @@ internal static class SavedStateRules
         from run in job.Runs
         where run.ReceivedSave is { } received
             && (received == 0
-                ? LastCertainSave(job, run) > 0
-                    && !job.Changes.Exists(each => each.StartsOver && each.Start < run.Start)
+                ? LastCertainSave(job, run) > 0 && !job.MayHaveStartedOverBefore(run)
                 : received < LastCertainSave(job, run) || !job.Runs.Exists(each => each.Token == received)
                     || job.StartedOverBetween(received, run.Token))
         select new Finding(
@@ -31,8 +28,7 @@ internal static class SavedStateRules
     // Saves are fenced, so an earlier lease's save preceded this lease, even if its acknowledgement came later.
     private static long LastCertainSave(JobHistory job, HandlerRun run) => job.Runs
         .Where(each => each.Token < run.Token)
-        .Select(each => each.AcceptedSaveSent is not null || job.RecordOf(each) == AttemptOutcome.Suspended
-            ? each.Token
-            : Math.Min(each.ReceivedSave ?? 0, each.Token))
+        .Select(static each =>
+            each.AcceptedSaveSent is not null ? each.Token : Math.Min(each.ReceivedSave ?? 0, each.Token))
         .DefaultIfEmpty().Max();
 }

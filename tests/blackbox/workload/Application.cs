@@ -30,10 +30,11 @@ internal sealed class Application
         {
             Feature.KeySettings => seed % 2 == 0,
 
-            // Half of the seeds have all three of these, or all but one.
-            Feature.SavedState or Feature.Dependencies or Feature.Suspensions =>
-                seed % 4 >= 2 && seed / 4 % 4 != feature - Feature.KeySettings,
-            _ => OneIn(feature == Feature.Quotas ? 5 : 2),
+            // Half of the seeds have all four of these, or all but one.
+            Feature.SavedState or Feature.Dependencies or Feature.Suspensions or Feature.Families =>
+                seed % 4 >= 2 && seed / 4 % 5 != feature - Feature.KeySettings,
+            Feature.Quotas => OneIn(seed % 4 >= 2 ? 2 : 5),
+            _ => OneIn(2),
         });
         _features = [.. features];
     }

@@ -49,8 +49,11 @@ internal enum Feature
 
     Dependencies,
 
-    /// <summary>Handlers submit children, and wait for them.</summary>
+    /// <summary>Handlers wait for other jobs.</summary>
     Suspensions,
+
+    /// <summary>Handlers run steps and children.</summary>
+    Families,
 
     ForcedMoves,
     StartOvers,

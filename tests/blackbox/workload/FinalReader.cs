@@ -63,17 +63,18 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
     // In a queue without ordering, a throttled job waits only for a limit or a pause that will end.
     private static long BlockedOf(Queue queue) => queue.Name == Queues.Plain ? 0 : queue.Throttled;
 
+    // A job that waits for its children or for capacity has no due time.
     private bool IsDueSoon(Job job) =>
-        job.State == JobState.Scheduled && job.DueAt.ToDateTimeOffset() < app.History.Now() + SettleTimeout;
+        job.State == JobState.Scheduled && job.DueAt?.ToDateTimeOffset() < app.History.Now() + SettleTimeout;
 
-    // A dependent stays scheduled past its due time, and only GetJob shows whether its parents still hold it.
+    // A dependent stays scheduled past its due time, and only GetJob shows whether its dependencies still hold it.
     private async Task<Job?> FindDueSoonAsync(Job[] listed)
     {
         foreach (var job in listed.Where(IsDueSoon).OrderBy(static job => job.Spec.After is not null))
         {
             if (job.Spec.After is null
                 || (await app.RetryAsync(new GetJobRequest { Id = job.Spec.Id })).Response is not Job read
-                || !JobHistory.WaitsForParents(read))
+                || !JobHistory.WaitsForDependencies(read))
             {
                 return job;
             }

@@ -72,7 +72,8 @@ internal sealed class JobGenerator(Application app)
         job.Queue = queue;
 
         // A shell command can snooze only for a whole minute.
-        job.Payload = new Script([NewStep(maySnooze: false), NewStep(maySnooze: queue == Queues.Http)]).ToPayload();
+        job.Payload =
+            new Script([NewBehavior(maySnooze: false), NewBehavior(maySnooze: queue == Queues.Http)]).ToPayload();
         if (queue == Queues.Http)
         {
             // No other worker can run the job, so no bulk operation may move it.
@@ -86,10 +87,10 @@ internal sealed class JobGenerator(Application app)
         return job;
     }
 
-    /// <summary>A follow-up. It inherits its parent's key, and usually has its queue.</summary>
-    public JobSpec NewFollowUp(string role, string parentQueue, int depth = 1)
+    /// <summary>A follow-up. It inherits its predecessor's key, and usually has its queue.</summary>
+    public JobSpec NewFollowUp(string role, string predecessorQueue, int depth = 1)
     {
-        var job = NewWithOptions(app.OneIn(4) ? app.Pick(Queues.Shared) : parentQueue, depth);
+        var job = NewWithOptions(app.OneIn(4) ? app.Pick(Queues.Shared) : predecessorQueue, depth);
         job.Labels[Labels.Role] = role;
         return job;
     }
@@ -119,18 +120,18 @@ internal sealed class JobGenerator(Application app)
 
     private Script NewScript()
     {
-        var first = NewStep(maySnooze: false);
-        return new Script(app.OneIn(2) ? [first, NewStep(maySnooze: true)] : [first]);
+        var first = NewBehavior(maySnooze: false);
+        return new Script(app.OneIn(2) ? [first, NewBehavior(maySnooze: true)] : [first]);
     }
 
     // A slow handler outlasts the lease deadline of a job with a run timeout.
-    private ScriptStep NewStep(bool maySnooze)
+    private Behavior NewBehavior(bool maySnooze)
     {
         var outcome = app.Uses(Feature.Retries, 5) ? HandlerOutcome.Retry
             : app.Uses(Feature.Failures, 6) ? HandlerOutcome.Fail
             : maySnooze && app.Uses(Feature.Snoozes, 3) ? HandlerOutcome.Snooze
             : HandlerOutcome.Success;
-        return new ScriptStep(
+        return new Behavior(
             $"{outcome}", app.Uses(Feature.SlowHandlers, 8) ? app.Random.Next(500, 3_500) : app.Random.Next(100));
     }
 }

@@ -48,7 +48,7 @@ internal sealed class KeyActor(Application app, JobGenerator generator)
             await ChangeAsync(first);
         }
 
-        await SubmitAsync(key, app.Random.Next(4));
+        await (app.Uses(Feature.Families, 2) ? SubmitParentAsync(key) : SubmitAsync(key, app.Random.Next(4)));
         PauseKeyRequest[] pauses = [.. Sources.Where(_ => app.OneIn(2)).Select(source => NewPause(key, source))];
         foreach (var pause in pauses)
         {
@@ -104,17 +104,29 @@ internal sealed class KeyActor(Application app, JobGenerator generator)
     private Timestamp Soon() =>
         Timestamp.FromDateTimeOffset(app.History.Now().AddMilliseconds(app.Random.Next(1_000, 3_000)));
 
+    // The parent is usually running when its key is paused, and then submits its children.
+    private async Task SubmitParentAsync(string key)
+    {
+        var script = new Script([new Behavior(nameof(HandlerOutcome.Success), HandlerMs)]);
+        await SubmitAsync(key, script with { Stages = [new Stage(0) { Children = [script, script] }] });
+        await app.PauseAsync(0, HandlerMs);
+    }
+
     // One call for each job, so that the history shows their order.
     private async Task SubmitAsync(string key, int count)
     {
-        var success = new ScriptStep(nameof(HandlerOutcome.Success), HandlerMs);
-        var limited = new ScriptStep(nameof(HandlerOutcome.RateLimited), HandlerMs);
+        var success = new Behavior(nameof(HandlerOutcome.Success), HandlerMs);
+        var limited = new Behavior(nameof(HandlerOutcome.RateLimited), HandlerMs);
         for (var i = 0; i < count; i++)
         {
-            var job = generator.NewBasic(Queues.Plain);
-            (job.Id, job.Key) = (app.NewName("job-"), key);
-            job.Payload = new Script(app.OneIn(4) ? [limited, success] : [success]).ToPayload();
-            await app.CallAsync(new SubmitJobsRequest { Jobs = { job } });
+            await SubmitAsync(key, new Script(app.OneIn(4) ? [limited, success] : [success]));
         }
+    }
+
+    private async Task SubmitAsync(string key, Script script)
+    {
+        var job = generator.NewBasic(Queues.Plain);
+        (job.Id, job.Key, job.Payload) = (app.NewName("job-"), key, script.ToPayload());
+        await app.CallAsync(new SubmitJobsRequest { Jobs = { job } });
     }
 }

@@ -6,46 +6,50 @@ namespace Sched.Tests.BlackBox;
 
 /// <summary>What a handler does: it waits for <paramref name="Ms"/> milliseconds, and returns the outcome.</summary>
 /// <param name="Outcome">The name of a <see cref="HandlerOutcome"/>.</param>
-internal sealed record ScriptStep(string Outcome, int Ms)
+internal sealed record Behavior(string Outcome, int Ms)
 {
-    /// <summary>Whether the handler saves a <see cref="ScriptState"/> after it has waited.</summary>
+    /// <summary>
+    /// Whether the handler saves its fencing token as a cursor after it has waited. All handlers of such a script run
+    /// in one step, which only a success finishes.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Saves { get; init; }
 
-    /// <summary>
-    /// The steps of the children c0, c1, ... that the handler then submits. Unless the job was suspended before, the
-    /// handler suspends it until they have finished, instead of returning the outcome.
-    /// </summary>
+    /// <summary>How many of the script's last stages the handler does not reach.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public ScriptStep[]? Children { get; init; }
+    public int Skips { get; init; }
 
-    /// <summary>The timeout of that suspension.</summary>
+    /// <summary>Whether the handler asks for its children's outcomes, instead of failing with them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public int WaitMs { get; init; }
+    public bool Catches { get; init; }
 }
 
-/// <summary>What a handler saves.</summary>
-/// <param name="Token">The handler's fencing token. It is written as a string, for JavaScript.</param>
-/// <param name="Waited">Whether the job has been suspended.</param>
-internal sealed record ScriptState(
-    [property: JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
-    long Token,
-    bool Waited)
+/// <summary>A group of children, or a step that returns its lease's fencing token.</summary>
+/// <param name="Ms">The delay of the children, the timeout of the wait for the targets, or else the duration.</param>
+internal sealed record Stage(int Ms)
 {
-    public static ScriptState Parse(ReadOnlySpan<byte> state) => state.IsEmpty
-        ? new ScriptState(0, Waited: false)
-        : JsonSerializer.Deserialize<ScriptState>(state, JsonSerializerOptions.Web)!;
+    /// <summary>Null for a step. Each child's result is its fencing token.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Script[]? Children { get; init; }
 
-    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web);
+    /// <summary>The IDs of the jobs that the step waits for.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string[]? Targets { get; init; }
+
+    public static string NameOf(int index) => $"s{index}";
 }
 
 /// <summary>
-/// The payload of every job. A handler chooses a step by its fencing token, so that attempts differ without shared
+/// The payload of every job. A handler chooses a behavior by its fencing token, so that attempts differ without shared
 /// state. The conformance drivers implement the same choice.
 /// </summary>
-internal sealed record Script(ScriptStep[] Steps)
+internal sealed record Script(Behavior[] Behaviors)
 {
     public const string Type = "scripted";
+
+    /// <summary>The steps and groups of children that every attempt runs before it returns its outcome.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Stage[]? Stages { get; init; }
 
     /// <summary>Makes a job large enough to matter for a byte quota.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -55,18 +59,17 @@ internal sealed record Script(ScriptStep[] Steps)
 
     public static TimeSpan RateLimitTime { get; } = TimeSpan.FromSeconds(2);
 
+    public static Script Parse(ReadOnlySpan<byte> payload) =>
+        JsonSerializer.Deserialize<Script>(payload, JsonSerializerOptions.Web)!;
+
     /// <summary>Returns what the handler with this payload and token does.</summary>
     public static (HandlerOutcome Outcome, TimeSpan Duration) Choose(ReadOnlySpan<byte> payload, long token)
     {
-        var step = StepOf(payload, token);
-        return (Enum.Parse<HandlerOutcome>(step.Outcome), TimeSpan.FromMilliseconds(step.Ms));
+        var behavior = Parse(payload).BehaviorOf(token);
+        return (Enum.Parse<HandlerOutcome>(behavior.Outcome), TimeSpan.FromMilliseconds(behavior.Ms));
     }
 
-    public static ScriptStep StepOf(ReadOnlySpan<byte> payload, long token)
-    {
-        var steps = JsonSerializer.Deserialize<Script>(payload, JsonSerializerOptions.Web)!.Steps;
-        return steps[token % 101 % steps.Length];
-    }
+    public Behavior BehaviorOf(long token) => Behaviors[token % 101 % Behaviors.Length];
 
     public ByteString ToPayload() =>
         ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(this, JsonSerializerOptions.Web));

@@ -30,10 +30,10 @@ internal sealed class Workload
     public async Task PrepareAsync()
     {
         // The byte quota is above the size of all old schedule definitions, which it would otherwise remove.
-        _app.Quotas = !_app.Has(Feature.Quotas) ? null : _app.Random.Next(3) switch
+        _app.Quotas = !_app.Has(Feature.Quotas) ? null : _app.Random.Next(5) switch
         {
             0 => new NamespaceLimits { Submits = 3 },
-            1 => new NamespaceLimits { Jobs = _app.Random.Next(4, 30) },
+            < 3 => new NamespaceLimits { Jobs = _app.Random.Next(4, 30) },
             _ => new NamespaceLimits { Bytes = _app.Random.Next(64, 128) * 1_024 },
         };
         await _app.RequireAsync<PutNamespaceResponse>(
@@ -64,6 +64,7 @@ internal sealed class Workload
         _jobs.BeginRound();
         await Task.WhenAll(
         [
+            RunAsync(Feature.Families, new FamilyActor(_app, _generator).RunAsync),
             _jobs.RunAsync(), _jobs.RunAsync(), _jobs.ReadAsync(), _jobs.RepairAsync(), _jobs.SubmitLargeCallsAsync(),
             .. _schedules.Select(static schedule => schedule.RunAsync()),
             _keys?.RunAsync() ?? Task.CompletedTask,

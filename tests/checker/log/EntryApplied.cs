@@ -23,20 +23,23 @@ internal sealed record EntryApplied(
 internal abstract record Fact;
 
 /// <param name="Seq">The run's sequence number; 0 if none was created.</param>
-/// <param name="Parent">
+/// <param name="Predecessor">
 /// Sequence number of the run that triggered this follow-up job; 0 if a client submitted the job.
 /// </param>
 internal sealed record JobSubmitted(
-    string Job, string Queue, long Seq, ResultCode Code, long DueMs, long Parent = 0) : Fact
+    string Job, string Queue, long Seq, ResultCode Code, long DueMs, long Predecessor = 0) : Fact
 {
-    /// <summary>True if the parent is a batch rather than a run.</summary>
+    /// <summary>True if the predecessor is a batch rather than a run.</summary>
     public bool FollowsBatch { get; init; }
 
-    /// <summary>True if a handler submitted the job as its child, so that the cluster derived its ID.</summary>
-    public bool IsChild { get; init; }
+    /// <summary>Set if a handler submitted the job as its child, so that the cluster derived its ID.</summary>
+    public ChildPosition? Child { get; init; }
 
-    public bool HasParents { get; init; }
+    public bool HasDependencies { get; init; }
 }
+
+/// <param name="Token">The fencing token of the parent's lease.</param>
+internal sealed record ChildPosition(long Token, string Group, int Index);
 
 internal sealed record JobCancelled(string Job, ResultCode Code, RunState State) : Fact;
 
@@ -52,7 +55,7 @@ internal sealed record JobChanged(
     string Job, ResultCode Code, RunState State, long? DueMs = null, string? Queue = null) : Fact;
 
 /// <summary>
-/// A bulk operation may have requeued this run, so the checker must allow the run to start immediately.
+/// A bulk operation or a parent may have requeued this run, so the checker must allow the run to start immediately.
 /// </summary>
 internal sealed record RunRequeued(long Seq) : Fact;
 
@@ -139,7 +142,16 @@ internal sealed record AckApplied(long Token, AckType AckType, ResultCode Code, 
 
 /// <summary>The log accepted a save.</summary>
 /// <param name="Suspends">True if the save also ended the lease.</param>
-internal sealed record StateSaved(long Token, long Number, string State, bool Suspends) : Fact;
+internal sealed record StateSaved(long Token, long Number, string State, bool Suspends) : Fact
+{
+    /// <summary>True if the worker asked not to count the save as progress.</summary>
+    public bool WithoutProgress { get; init; }
+}
+
+/// <summary>A lease has ended, because its run waits for its children or for capacity, or is cancelled.</summary>
+/// <param name="Group">The group that the worker asked for; null for a save.</param>
+/// <param name="Count">That group's size.</param>
+internal sealed record LeaseSuspended(long Token, string? Group = null, int Count = 0) : Fact;
 
 /// <summary>
 /// A session ended and its leases were released. If the session held more leases than one log entry can release, the

@@ -5,7 +5,7 @@ using Sched.Engine;
 namespace Sched.Tests.Checker.Log;
 
 /// <summary>Converts the results of a log entry's commands to facts.</summary>
-internal sealed class FactReader(Counts counts)
+internal sealed class FactReader(JobEngine engine, Counts counts)
 {
     // Maps the engine's session numbers to session IDs. The map is kept here because the engine discards closed
     // sessions.
@@ -20,7 +20,8 @@ internal sealed class FactReader(Counts counts)
         var granted = new Queue<LeaseBlock>(effects.GrantedLeases);
         for (var i = 0; i < commands.Length; i++)
         {
-            facts.AddRange(KeyFactsOf(commands[i], results[i], steadyMs).Concat(SaveFactsOf(commands[i], results[i])));
+            facts.AddRange(KeyFactsOf(commands[i], results[i], steadyMs));
+            facts.AddRange(ResumeFactsOf(commands[i], results[i]));
             switch (commands[i])
             {
                 case SubmitJobs submit:
@@ -35,7 +36,8 @@ internal sealed class FactReader(Counts counts)
                     break;
                 case RequeueJobs requeue:
                     Add(facts, requeue.Namespace, requeue.Jobs, results[i]);
-                    facts.AddRange(results[i].Items.Where(static result => result.State == RunState.Ready)
+                    facts.AddRange(results[i].Items
+                        .Where(result => result.State == RunState.Ready || IsReopened(result))
                         .Select(static result => new RunRequeued(result.RunSeq)));
                     break;
                 case RescheduleJobs change:
@@ -110,14 +112,20 @@ internal sealed class FactReader(Counts counts)
         _ => [],
     };
 
-    private static IEnumerable<Fact> SaveFactsOf(Command command, Result result) => command switch
+    private static IEnumerable<Fact> ResumeFactsOf(Command command, Result result) => command switch
     {
         SaveState save when result.Code == ResultCode.Done =>
         [
             new StateSaved(
                 save.Lease.Token.Value, save.Number, Encoding.UTF8.GetString(save.State.Span),
-                Suspends: save.Suspension is not null),
+                Suspends: save.Suspension is not null) { WithoutProgress = save.WithoutProgress },
         ],
+        SaveState save when result.Code == ResultCode.WaitsForCapacity => [new LeaseSuspended(save.Lease.Token.Value)],
+        RunChildren call when result.Code == ResultCode.Suspended =>
+            [new LeaseSuspended(call.Lease.Token.Value, call.Name, call.Count)],
+        ChildStep { Stage: GroupStage.Requeuing } step when result.Code == ResultCode.Done =>
+            step.Runs.Take((int)result.ReturnValue).Where(static run => run != 0)
+                .Select(static run => new RunRequeued(run)),
         RequeueJobs { StartsOver: true } => result.Items.Where(static item => item.Code == ResultCode.Done)
             .Select(static item => new StartOverRequested(item.RunSeq)),
         _ => [],
@@ -140,8 +148,8 @@ internal sealed class FactReader(Counts counts)
                 itemResult.Code, job.DueIsDelay ? clockMs + job.DueMs : job.DueMs, job.SourceFollowUp?.ParentSeq ?? 0)
             {
                 FollowsBatch = job.SourceFollowUp?.Kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess,
-                IsChild = job.ChildOf is not null,
-                HasParents = job.Parents is not null,
+                Child = job.Child is { } child ? new(child.Lease.Token.Value, child.Group, child.Index) : null,
+                HasDependencies = job.Dependencies is not null,
             });
         }
     }
@@ -187,6 +195,9 @@ internal sealed class FactReader(Counts counts)
             facts.Add(new AckApplied(item.Token.Value, item.AckType, result.Items[i].Code));
         }
     }
+
+    private bool IsReopened(ItemResult requeue) => requeue.Code == ResultCode.Done
+        && engine.Families.ListGroups(requeue.RunSeq).Any(static group => group.Stage == GroupStage.Requeuing);
 
     private void Add(List<Fact> facts, ExpireSession expire, Result result, int level)
     {

@@ -22,13 +22,23 @@ internal sealed class ReferenceReplica : IDisposable
     public ReferenceReplica(Counts counts)
     {
         _counts = counts;
-        _facts = new FactReader(counts);
         _engine = new JobEngine(_store);
+        _facts = new FactReader(_engine, counts);
         _check = new ReferenceModel(_store);
     }
 
-    /// <summary>Number of pending follow-up jobs, capped at 100.</summary>
-    public int OwedCount => _engine.History.ListPendingFollowUps(100).Count;
+    /// <summary>Above zero while follow-ups are pending, or children must be cancelled or requeued.</summary>
+    public int OwedCount
+    {
+        get
+        {
+            var lastNamespace = 0U;
+            return _engine.History.ListPendingFollowUps(100).Count
+                + _engine.Families.ListSteps(ref lastNamespace).Count;
+        }
+    }
+
+    public long ClockMs => _engine.Clock.NowMs;
 
     public int ScheduleCount => _schedules.Count;
 
@@ -91,10 +101,12 @@ internal sealed class ReferenceReplica : IDisposable
 
     // Returns the earliest time at which a run may start. A run that is blocked by an older run with the same unique
     // key may start when that older run finishes, but never before its own due time. A suspended run may start before
-    // its timeout.
+    // its timeout, and a parent has none.
     private long DueOf(ModelRun run) => run.State switch
     {
         RunState.Scheduled when _engine.Waits.FindSuspension(run.Seq) is { HasEnded: false } => 0,
+        RunState.Scheduled when _engine.Runs.FindStartedRun(run.Seq)?.FamilyWait
+            is FamilyWait.Children or FamilyWait.Capacity => 0,
         RunState.Scheduled when run.IsPaused => run.DelayEra == 0 ? run.FirstDueMs : 0,
         RunState.Scheduled => run.WaitsUntilMs,
         RunState.Ready => run.ReadyMs,

@@ -21,7 +21,8 @@ internal sealed class LeaseRules(JobTable jobs, Counts counts)
         Rule.Hold("P2b", !_endedSessions.Contains(session), $"{run} went to {session}, which had ended.");
         Rule.Hold("P3", !run.IsSettled, $"{run} went to {session}.");
         Rule.Hold("P4", run.DueMs <= clockMs, $"{run} went to {session} at {clockMs} and is due at {run.DueMs}.");
-        Rule.Hold("P7", granted.Attempt <= (last?.Attempt ?? 0) + 1, $"{run} has skipped to {granted.Attempt}.");
+        var used = last is { HasProgressed: true } ? 1 : last?.Attempt ?? 0;
+        Rule.Hold("P7", granted.Attempt <= used + 1, $"{run} has skipped to {granted.Attempt}.");
         _lastToken = granted.Token;
         jobs.Add(new LeaseFacts(run, granted.Token, session, granted.Attempt, granted.RunTimeoutMs) { GrantedAt = at });
         counts.SecondAttempts += granted.Attempt > 1 ? 1 : 0;

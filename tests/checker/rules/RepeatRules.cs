@@ -41,6 +41,9 @@ internal sealed class RepeatRules(JobTable jobs, Counts counts)
             case StateSaved { Suspends: true } saved:
                 TryEnd(saved.Token, LeaseEnd.Acked);
                 break;
+            case LeaseSuspended suspended:
+                TryEnd(suspended.Token, LeaseEnd.Acked);
+                break;
             case LeaseExpired expired:
                 TryEnd(expired.Token, LeaseEnd.Overdue);
                 break;

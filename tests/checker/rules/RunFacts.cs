@@ -82,6 +82,9 @@ internal sealed class LeaseFacts(RunFacts run, long token, string session, int a
     /// <summary>True if a suspension ended the lease.</summary>
     public bool HasSuspended { get; set; }
 
+    /// <summary>True if a save under this lease made progress, so that its failure counts as the first.</summary>
+    public bool HasProgressed { get; set; }
+
     /// <summary>The number of the last save that the log accepted; 0 if there is none.</summary>
     public long LastSave { get; set; }
 

@@ -15,6 +15,9 @@ internal sealed class SaveRules(JobTable jobs, Counts counts)
             case StateSaved saved:
                 Check(saved);
                 break;
+            case LeaseSuspended suspended:
+                Check(suspended);
+                break;
             case StartOverRequested requested:
                 var run = jobs.RunOf(requested.Seq);
                 run.LastDiscardedState = run.SavedStates.Count - 1;
@@ -34,6 +37,14 @@ internal sealed class SaveRules(JobTable jobs, Counts counts)
         counts.ResumedHandlers += start.SavedState.Length > 0 ? 1 : 0;
     }
 
+    // A repeated request has the same result.
+    private void Check(LeaseSuspended suspended)
+    {
+        var lease = jobs.FindLease(suspended.Token);
+        Rule.Hold("P20", lease is not null && lease.Run.Lease == lease, $"{suspended} on {lease?.Run} counted.");
+        lease!.IsOver = lease.HasSuspended = true;
+    }
+
     private void Check(StateSaved saved)
     {
         var lease = jobs.FindLease(saved.Token);
@@ -41,6 +52,7 @@ internal sealed class SaveRules(JobTable jobs, Counts counts)
         Rule.Hold("P20", isCurrent, $"{saved} on {lease?.Run} counted.");
         Rule.Hold("P20", saved.Number > lease!.LastSave, $"{saved} follows save {lease.LastSave}.");
         (lease.LastSave, lease.HasSuspended) = (saved.Number, saved.Suspends);
+        lease.HasProgressed |= !saved.Suspends && !saved.WithoutProgress && saved.State != lease.Run.SavedStates[^1];
         lease.Run.SavedStates.Add(saved.State);
         lease.IsOver |= saved.Suspends;
         counts.Suspensions += saved.Suspends ? 1 : 0;

@@ -12,12 +12,12 @@ internal sealed class SubmitRules(JobTable jobs, Counts counts)
     {
         var job = jobs[submitted.Job];
         var known = job.Run;
-        if (submitted.Parent > 0)
+        if (submitted.Predecessor > 0)
         {
             Follow(job, submitted);
         }
 
-        if (submitted.IsChild)
+        if (submitted.Child is not null)
         {
             job.Ask(0);
         }
@@ -31,7 +31,7 @@ internal sealed class SubmitRules(JobTable jobs, Counts counts)
                 Rule.Hold("P6", isNew, $"Job {job.Name} was taken again; there is {known}.");
                 jobs.Add(new RunFacts(job, jobs.QueueOf(submitted.Queue), submitted.Seq, submitted.DueMs));
                 counts.Jobs++;
-                counts.Dependents += submitted.HasParents ? 1 : 0;
+                counts.Dependents += submitted.HasDependencies ? 1 : 0;
                 break;
             case ResultCode.Duplicate:
                 Rule.Hold("P6", known?.Seq == submitted.Seq, $"Job {job.Name} is {submitted.Seq}; there is {known}.");
@@ -66,11 +66,11 @@ internal sealed class SubmitRules(JobTable jobs, Counts counts)
         run.DueMs = run.Lease is null ? run.DueMs : Math.Min(run.DueMs, clockMs);
     }
 
-    // Records a follow-up job. No client submitted it, so the reference model checks instead that the parent's outcome
-    // should have triggered it.
+    // Records a follow-up job. No client submitted it, so the reference model checks instead that its predecessor's
+    // outcome should have triggered it.
     private void Follow(JobFacts job, JobSubmitted submitted)
     {
-        var isNew = submitted.FollowsBatch || jobs.RunOf(submitted.Parent).Job != job;
+        var isNew = submitted.FollowsBatch || jobs.RunOf(submitted.Predecessor).Job != job;
         Rule.Hold("P1", isNew, $"Job {job.Name} follows itself.");
         job.Ask(0);
         counts.FollowUps += submitted.Code == ResultCode.Done ? 1 : 0;

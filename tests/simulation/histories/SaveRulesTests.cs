@@ -72,8 +72,34 @@ public sealed class SaveRulesTests
         AssertViolation(() => _rules.Check(start), isViolation);
     }
 
-    private static void AssertViolation(Action check, bool isViolation) =>
-        Assert.Equal(isViolation ? "P20" : null, ((PropertyViolationException?)Record.Exception(check))?.Property);
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(1, true)]
+    public void Only_the_latest_lease_waits_for_children_or_capacity(long token, bool isViolation)
+    {
+        Grant(token: 2);
+
+        AssertViolation(() => _rules.Check(new LeaseSuspended(token)), isViolation);
+    }
+
+    [Theory]
+    [InlineData("second", false, 2, false)]
+    [InlineData("second", false, 4, true)]
+    [InlineData("second", true, 4, false)]
+    [InlineData("first", false, 4, false)]
+    public void A_failure_after_progress_counts_as_the_first(
+        string state, bool withoutProgress, int nextAttempt, bool isViolation)
+    {
+        _jobs.Add(new LeaseFacts(_run, token: 2, "session", attempt: 3, runTimeoutMs: 0));
+        _rules.Check(new StateSaved(Token: 2, Number: 3, state, Suspends: false) { WithoutProgress = withoutProgress });
+        _run.Lease!.IsOver = true;
+
+        var granted = new LeaseGranted(_run.Seq, Token: 3, "session", nextAttempt, RunTimeoutMs: 0);
+        AssertViolation(() => new LeaseRules(_jobs, new Counts()).Check(granted, clockMs: 0, at: 0), isViolation, "P7");
+    }
+
+    private static void AssertViolation(Action check, bool isViolation, string property = "P20") =>
+        Assert.Equal(isViolation ? property : null, ((PropertyViolationException?)Record.Exception(check))?.Property);
 
     private void Grant(long token) => _jobs.Add(new LeaseFacts(_run, token, "session", attempt: 1, runTimeoutMs: 0));
 }

@@ -3,16 +3,16 @@ using Sched.Tests.Simulator.Plan;
 
 namespace Sched.Tests.Simulator.Actors;
 
-/// <content>Jobs with parents. The reference model checks when they are released or cancelled.</content>
+/// <content>Jobs with dependencies. The reference model checks when they are released or cancelled.</content>
 internal sealed partial class ClientActor
 {
-    /// <summary>Cancels failed parents periodically, because their dependents would wait for a requeue.</summary>
-    public void KeepFailedParentsCancelled() => Do(async () =>
+    /// <summary>Cancels failed dependencies periodically, because their dependents would wait for a requeue.</summary>
+    public void KeepFailedDependenciesCancelled() => Do(async () =>
     {
         var time = _process.Clock;
         while (true)
         {
-            await RetryAsync(CancelFailedParentsAsync);
+            await RetryAsync(CancelFailedDependenciesAsync);
             await Task.Delay(TimeSpan.FromSeconds(2), time);
         }
     });
@@ -23,13 +23,13 @@ internal sealed partial class ClientActor
             _world.Jobs.DependentOf(number, followsPrevious: number > operation.Job, _process.Clock.GetUtcNow())),
     ]);
 
-    private async Task CancelFailedParentsAsync()
+    private async Task CancelFailedDependenciesAsync()
     {
         await foreach (var listed in _client.ListAsync(new JobFilter { States = [JobState.Scheduled] }))
         {
-            foreach (var parent in JobRegistry.IsDependent(listed.Id) ? await FindFailedTargetsAsync(listed.Id) : [])
+            foreach (var id in JobRegistry.IsDependent(listed.Id) ? await FindFailedTargetsAsync(listed.Id) : [])
             {
-                await _client.CancelManyAsync([parent]);
+                await _client.CancelManyAsync([id]);
             }
         }
     }

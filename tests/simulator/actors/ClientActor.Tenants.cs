@@ -20,10 +20,12 @@ internal sealed partial class ClientActor
         var (isBatch, isCancelled) = (random.Happens(2, 3), random.Happens(1, 6));
         do
         {
-            await RetryAsync(
-                () => Queues.PutNamespaceAsync(new() { Name = _client.Namespace }).ResponseAsync);
+            await PutNamespaceAsync(jobQuota: 1_000);
         }
         while (!await (isBatch ? TrySubmitBatchAsync(queue, jobs, isCancelled) : TrySubmitAsync(queue, jobs)));
+
+        // The children of these jobs must then wait for capacity.
+        await (_world.Options.HasWaits ? PutNamespaceAsync(jobQuota: 3) : Task.CompletedTask);
 
         var turns = 0;
         do
@@ -45,8 +47,14 @@ internal sealed partial class ClientActor
         _world.Counts.Tenants++;
     }
 
-    // Submits the tenant's jobs. Returns false if the namespace is gone, which happens when a delayed delete request
-    // from before a client restart arrives.
+    private Task PutNamespaceAsync(int jobQuota) => RetryAsync(() =>
+        Queues.PutNamespaceAsync(new() { Name = _client.Namespace, Limits = new() { Jobs = jobQuota } }).ResponseAsync);
+
+    // A request from before a client restart can arrive late, and delete the namespace or lower its quota.
+    private static bool IsOutdated(SchedException error) =>
+        error.Reason is ErrorReasons.NamespaceNotFound or ErrorReasons.QuotaExceeded;
+
+    // Submits the tenant's jobs. Returns false if the namespace must be put again.
     private async Task<bool> TrySubmitAsync(string queue, int jobs)
     {
         try
@@ -67,7 +75,7 @@ internal sealed partial class ClientActor
 
             return true;
         }
-        catch (SchedException error) when (error.Reason == ErrorReasons.NamespaceNotFound)
+        catch (SchedException error) when (IsOutdated(error))
         {
             return false;
         }
@@ -106,7 +114,7 @@ internal sealed partial class ClientActor
             // the retention period, so in any other case a missing batch fails the test.
             return true;
         }
-        catch (SchedException error) when (error.Reason == ErrorReasons.NamespaceNotFound)
+        catch (SchedException error) when (IsOutdated(error))
         {
             return false;
         }

@@ -16,7 +16,7 @@ internal sealed class JobRegistry(Plan.Options options)
     private const ulong SeriesLow = 0x8a6b_0000_0000_0000;
     private const string DependentPrefix = "dependent-";
 
-    // Parents are among this many newest jobs, because older jobs have usually finished.
+    // Dependencies and targets are among this many newest jobs, because older jobs have usually finished.
     private const int RecentJobs = 20;
 
     private static readonly RetryPolicy Impatient = new()
@@ -34,6 +34,9 @@ internal sealed class JobRegistry(Plan.Options options)
     private readonly Dictionary<int, string> _ids = [];
     private readonly Dictionary<string, JobRequest> _requests = new(StringComparer.Ordinal);
     private readonly HashSet<string> _acknowledged = new(StringComparer.Ordinal);
+
+    /// <summary>The ID of the parent whose handler ran last in the default namespace; null before the first.</summary>
+    public string? LastParent { get; set; }
 
     public string IdOf(int job) =>
         _ids.GetValueOrDefault(job) ?? string.Create(CultureInfo.InvariantCulture, $"job-{job}");
@@ -67,25 +70,31 @@ internal sealed class JobRegistry(Plan.Options options)
         return _requests[id];
     }
 
+    /// <summary>Returns the ID of one of the newest jobs. The cluster may not have accepted it.</summary>
+    public string PickRecentId(SeededRandom random)
+    {
+        string[] recent = [.. _requests.Keys.TakeLast(RecentJobs).DefaultIfEmpty("missing")];
+        return recent[random.Below(recent.Length)];
+    }
+
     public static bool IsDependent(string id) => id.StartsWith(DependentPrefix, StringComparison.Ordinal);
 
-    /// <summary>A job with parents. Some of them may not exist, so that the job is rejected.</summary>
+    /// <summary>A job with dependencies. Some of them may not exist, so that the job is rejected.</summary>
     /// <param name="number">Selects the job.</param>
-    /// <param name="followsPrevious">Whether the dependent with the previous number is a parent.</param>
+    /// <param name="followsPrevious">Whether the dependent with the previous number is a dependency.</param>
     /// <param name="now">The current time. Used only for the first submit.</param>
     public JobRequest DependentOf(int number, bool followsPrevious, DateTimeOffset now)
     {
         var id = DependentIdOf(number);
         if (!_requests.TryGetValue(id, out var request))
         {
-            var random = new SeededRandom(options.Seed, $"parents of {id}");
-            string[] recent = [.. _requests.Keys.TakeLast(RecentJobs).DefaultIfEmpty("missing")];
-            var parents = Enumerable.Range(0, random.Below(3) + 1).Select(
-                i => i == 0 && followsPrevious ? DependentIdOf(number - 1) : recent[random.Below(recent.Length)]);
+            var random = new SeededRandom(options.Seed, $"dependencies of {id}");
+            var dependencies = Enumerable.Range(0, random.Below(3) + 1).Select(
+                i => i == 0 && followsPrevious ? DependentIdOf(number - 1) : PickRecentId(random));
             request = Draw(id, now) with
             {
-                After = WaitTargets.ForJobs(parents.Distinct().ToArray()),
-                OnParentFailure = (ParentFailure)random.Below(3),
+                After = WaitTargets.ForJobs(dependencies.Distinct().ToArray()),
+                OnDependencyFailure = (DependencyFailure)random.Below(3),
             };
             _requests.Add(id, request);
         }

@@ -166,6 +166,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
             _host.Read(static engine => (engine.FeatureLevel, engine.Waits.CountMostQueuedUpdates()));
         _store.Cost.Check(index, level, updates);
         _store.EndEntry();
+        _host.Read(engine => _world.Families.Observe(index, engine));
         if (isNew)
         {
             ShowState();

@@ -5,23 +5,19 @@ using Sched.Tests.Simulator.Clock;
 
 namespace Sched.Tests.Simulator.Actors;
 
-/// <content>Handlers that save state, read their parents, submit children and suspend their jobs.</content>
+/// <content>Handlers that save raw state, read their dependencies and wait for other jobs.</content>
 internal sealed partial class WorkerActor
 {
-    private SchedClient? _client;
-
     // This worker also lacks a job type, so it never counts as idle.
     private bool IsOld => _world.Options.HasOldWorker && _space == "default" && _process.Name == "w2";
 
-    private SchedClient Client => _client ??= new SchedClient(ClientActor.OptionsOf(_world, _process));
-
-    // Jobs with one attempt cannot save, a target may be unknown or behind the job, and the level may be too low.
+    // Jobs with one attempt cannot save, a target may be unknown or behind the job, a family may exceed a
+    // tenant's quota, and the level may be too low.
     private static bool IsExpected(SchedException error) => error.IsTransient || error.Reason
         is ErrorReasons.LeaseLost or ErrorReasons.InvalidState or ErrorReasons.JobNotFound
-        or ErrorReasons.DependencyCycle or ErrorReasons.FeatureNotEnabled;
+        or ErrorReasons.DependencyCycle or ErrorReasons.FamilyTooLarge or ErrorReasons.FeatureNotEnabled;
 
-    // Returns the IDs of the jobs for which the handler will wait; usually none. A job that has saved is more likely to
-    // wait, and so to repeat a child's name.
+    // Returns the IDs of the jobs for which the handler will wait; usually none.
     private async Task<List<string>> UseWaitsAsync(JobContext job)
     {
         if (!_world.Options.HasWaits || _space != "default" || IsOld)
@@ -33,12 +29,17 @@ internal sealed partial class WorkerActor
         try
         {
             await CheckAwaitedAsync(job);
+            if (IsParent(job))
+            {
+                return [];
+            }
+
             for (var saves = random.Happens(1, 12) ? random.Below(3) + 1 : 0; saves > 0; saves--)
             {
                 await job.SaveStateAsync(Encoding.UTF8.GetBytes($"saved {job.FencingToken} {saves}"), $"step-{saves}");
             }
 
-            return random.Happens(1, job.SavedState.IsEmpty ? 40 : 5) ? await ChooseTargetsAsync(job, random) : [];
+            return random.Happens(1, job.SavedState.IsEmpty ? 40 : 5) ? ChooseTargets(random) : [];
         }
         catch (SchedException error)
         {
@@ -49,10 +50,10 @@ internal sealed partial class WorkerActor
 
     private async Task CheckAwaitedAsync(JobContext job)
     {
-        if (JobRegistry.IsDependent(job.Id) && await job.GetParentsAsync() is var parents
-            && (parents.Count == 0 || parents.Any(IsPending)))
+        if (JobRegistry.IsDependent(job.Id) && await job.GetDependenciesAsync() is var dependencies
+            && (dependencies.Count == 0 || dependencies.Any(IsPending)))
         {
-            _world.Fail(new PropertyViolationException("waits", $"{job.Id} started before its parents had finished."));
+            _world.Fail(new PropertyViolationException("waits", $"{job.Id} started before its dependencies."));
         }
 
         if (job.SavedState.Span.StartsWith("suspended"u8) && await job.GetWaitOutcomeAsync() is var outcome
@@ -64,24 +65,8 @@ internal sealed partial class WorkerActor
         static bool IsPending(AwaitedTarget target) => target.Status == TargetStatus.Pending;
     }
 
-    private async Task<List<string>> ChooseTargetsAsync(JobContext job, SeededRandom random)
-    {
-        List<string> targets = random.Happens(1, 3) ? [_world.Jobs.IdOf(random.Below(100))] : [];
-        for (var children = random.Below(3); children > 0 || targets.Count == 0; children--)
-        {
-            var child = await Client.SubmitAsync(new JobRequest
-            {
-                Id = $"c{children}",
-                ChildOf = job,
-                Type = "simulated",
-                Queue = World.Queues[random.Below(World.Queues.Length)],
-                Delay = TimeSpan.FromMilliseconds(random.Happens(1, 3) ? random.Below(3_000) : 0),
-            });
-            targets.Add(child.Id);
-        }
-
-        return targets;
-    }
+    private List<string> ChooseTargets(SeededRandom random) =>
+        [.. Enumerable.Range(0, random.Below(3) + 1).Select(_ => _world.Jobs.PickRecentId(random)).Distinct()];
 
     // Returns only if the suspension was rejected.
     private async Task TrySuspendAsync(JobContext job, List<string> targets)
@@ -104,9 +89,9 @@ internal sealed partial class WorkerActor
         }
     }
 
-    private void FailUnlessExpected(SchedException error)
+    private void FailUnlessExpected(Exception error)
     {
-        if (!IsExpected(error))
+        if (error is not SchedException rejection || !IsExpected(rejection))
         {
             _world.Fail(error);
         }

@@ -165,10 +165,14 @@ internal sealed partial class WorkerActor : IWorkerActor, IJobObserver
         {
             await TrySuspendAsync(job, targets);
         }
+        else if (IsParent(job))
+        {
+            await RunFamilyAsync(job);
+        }
 
         var draw = random.Below(1_000) - options.RetriesPerMille;
         return draw < 0 ? JobResult.Retry("Not now.")
-            : (draw -= options.FailsPerMille) < 0 ? JobResult.Fail("Never.")
+            : (draw -= options.FailsPerMille + (IsFlaky(job) ? 500 : 0)) < 0 ? JobResult.Fail("Never.")
             : (draw -= options.ReleasesPerMille) < 0 ? JobResult.Release("Not here.")
             : (draw -= options.SnoozesPerMille) < 0 ? JobResult.Snooze(TimeSpan.FromSeconds(1), "Too early.")
             : DrawRateLimit(job, stop.IsCancellationRequested) is { } limited ? limited

@@ -1,18 +1,27 @@
-using Google.Protobuf;
+using Sched.Tests.BlackBox;
 
 namespace Sched.Tests.Simulator.Actors;
 
-/// <summary>What a scripted handler can do with its lease. A rejected save or child throws an exception.</summary>
+/// <summary>
+/// What a scripted handler can do with its lease. Values are fencing tokens. As in the SDK, a suspension or a lost
+/// lease throws an <see cref="OperationCanceledException"/>, and a rejection a <see cref="Sdk.SchedException"/>.
+/// </summary>
 internal interface IScriptedLease
 {
     ReadOnlyMemory<byte> Payload { get; }
 
-    ReadOnlyMemory<byte> SavedState { get; }
+    /// <summary>The running step's cursor; null if it has none.</summary>
+    string? Cursor { get; }
 
-    Task SaveAsync(byte[] state);
+    Task<string> StepAsync(string name, Func<Task<string>> step);
 
-    Task<(string Id, bool IsDuplicate)> SubmitChildAsync(string name, ByteString payload);
+    Task SaveCursorAsync(string cursor);
 
-    /// <summary>Ends the lease. This may throw, if that is how the worker learns of it.</summary>
-    Task SuspendAsync(byte[] state, IReadOnlyList<string> jobs, TimeSpan timeout);
+    Task WaitForAsync(string[] jobs, TimeSpan timeout);
+
+    /// <summary>
+    /// Returns each child's result, with null for a failed child. Unless the handler catches failures, a failed child
+    /// makes the call return null instead, and the worker reports that with the job's failure.
+    /// </summary>
+    Task<string?[]?> RunChildrenAsync(string name, Stage group, bool catches);
 }

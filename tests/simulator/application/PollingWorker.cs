@@ -105,9 +105,10 @@ internal sealed partial class PollingWorker(World world, Process process, Histor
             return;
         }
 
+        var result = ByteString.CopyFrom(ScriptedHandler.ResultOf(run));
         run.AckRejection = await AckAsync(outcome switch
         {
-            HandlerOutcome.Success => new() { Lease = job.Lease, Success = ByteString.Empty },
+            HandlerOutcome.Success => new() { Lease = job.Lease, Success = result },
             HandlerOutcome.Fail => new() { Lease = job.Lease, Fail = "Never." },
             HandlerOutcome.Snooze => new() { Lease = job.Lease, Snooze = Duration.FromTimeSpan(Script.SnoozeTime) },
             HandlerOutcome.RateLimited => new()

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Sched.Sdk;
 using Sched.Tests.BlackBox;
 using Sched.Tests.Simulator.Clock;
@@ -18,40 +19,29 @@ internal sealed class ScriptedHandler
         process.AtDeath(() => _worker.HasExited = true);
     }
 
+    /// <summary>The result of a successful handler: its fencing token, as a JSON string.</summary>
+    public static byte[] ResultOf(HandlerRun run) => System.Text.Encoding.UTF8.GetBytes($"\"{run.Token}\"");
+
     public HandlerRun Begin(string id, string queue, long token, int attempt) =>
         _history.AddRun(new HandlerRun(_worker, id, queue, token, attempt, _history.Now()));
 
-    /// <summary>Half of the handlers ignore a request to stop, which produces late saves and acks.</summary>
     public async Task<HandlerOutcome> RunAsync(HandlerRun run, IScriptedLease lease, CancellationToken stop)
     {
-        var step = Script.StepOf(lease.Payload.Span, run.Token);
-        var state = ScriptState.Parse(lease.SavedState.Span);
-        run.ReceivedSave = state.Token;
-        var (time, children) = (_process.Clock, new List<string>());
+        var script = Script.Parse(lease.Payload.Span);
         HandlerOutcome outcome;
         try
         {
-            var duration = TimeSpan.FromMilliseconds(step.Ms);
-            await Task.Delay(duration, time, _process.Random() % 2 == 0 ? stop : CancellationToken.None);
-            if (step.Saves)
-            {
-                var sent = _history.Now();
-                await lease.SaveAsync(new ScriptState(run.Token, state.Waited).ToBytes());
-                run.AcceptedSaveSent = sent;
-            }
-
-            foreach (var child in step.Children ?? [])
-            {
-                children.Add(await SubmitChildAsync(run, lease, $"c{children.Count}", child));
-            }
-
-            outcome = children.Count > 0 && !state.Waited
-                ? HandlerOutcome.Suspended
-                : Enum.Parse<HandlerOutcome>(step.Outcome);
+            outcome = script.Behaviors.Any(static each => each.Saves)
+                ? await RunWithCursorAsync(run, lease, script.BehaviorOf(run.Token), stop)
+                : await RunStagesAsync(run, lease, script, stop);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException error)
         {
-            outcome = HandlerOutcome.Stopped;
+            outcome = error is JobSuspendedException ? HandlerOutcome.Suspended : HandlerOutcome.Stopped;
+        }
+        catch (SchedException error) when (IsRejection(error) && run.Stages is [.., var stage])
+        {
+            (stage.Rejection, outcome) = (error.Reason, HandlerOutcome.Fail);
         }
         catch (SchedException)
         {
@@ -59,19 +49,79 @@ internal sealed class ScriptedHandler
         }
 
         (run.Outcome, run.End) = (outcome, _history.Now());
-        if (outcome == HandlerOutcome.Suspended)
+        return outcome;
+    }
+
+    private static bool IsRejection(SchedException error) =>
+        !error.IsTransient && error.Reason != ErrorReasons.LeaseLost;
+
+    private static long NumberOf(string? token) => long.Parse(token ?? "0", CultureInfo.InvariantCulture);
+
+    private async Task<HandlerOutcome> RunWithCursorAsync(
+        HandlerRun run, IScriptedLease lease, Behavior behavior, CancellationToken stop)
+    {
+        var outcome = Enum.Parse<HandlerOutcome>(behavior.Outcome);
+        try
         {
-            await lease.SuspendAsync(
-                new ScriptState(run.Token, Waited: true).ToBytes(), children, TimeSpan.FromMilliseconds(step.WaitMs));
+            await lease.StepAsync("cursor", async () =>
+            {
+                run.ReceivedSave = NumberOf(lease.Cursor);
+                await WaitAsync(behavior.Ms, stop);
+                if (behavior.Saves)
+                {
+                    var sent = _history.Now();
+                    await lease.SaveCursorAsync($"{run.Token}");
+                    run.AcceptedSaveSent = sent;
+                }
+
+                return outcome == HandlerOutcome.Success ? "" : throw new TimeoutException();
+            });
+        }
+        catch (TimeoutException)
+        {
+            // The step stays unfinished, so that the next attempt receives its cursor.
         }
 
         return outcome;
     }
 
-    private async Task<string> SubmitChildAsync(HandlerRun run, IScriptedLease lease, string name, ScriptStep step)
+    private async Task<HandlerOutcome> RunStagesAsync(
+        HandlerRun run, IScriptedLease lease, Script script, CancellationToken stop)
     {
-        var (id, isDuplicate) = await lease.SubmitChildAsync(name, new Script([step]).ToPayload());
-        _history.AddChild(new ChildSubmission(run, name, id, isDuplicate));
-        return id;
+        var behavior = script.BehaviorOf(run.Token);
+        await WaitAsync(behavior.Ms, stop);
+        foreach (var (index, stage) in (script.Stages ?? []).SkipLast(behavior.Skips).Index())
+        {
+            var (name, call) = (Stage.NameOf(index), new StageRun(_history.Now()));
+            run.Stages.Add(call);
+            var values = stage.Children is not null
+                ? await lease.RunChildrenAsync(name, stage, behavior.Catches)
+                : [await lease.StepAsync(name, () => RunStepAsync(run, lease, stage, stop))];
+            if (values is null)
+            {
+                call.HasFailedChild = true;
+                return HandlerOutcome.Fail;
+            }
+
+            call.Values = Array.ConvertAll(values, NumberOf);
+        }
+
+        return Enum.Parse<HandlerOutcome>(behavior.Outcome);
+    }
+
+    private async Task<string> RunStepAsync(HandlerRun run, IScriptedLease lease, Stage step, CancellationToken stop)
+    {
+        run.Stages[^1].HasRun = true;
+        await (step.Targets is { } jobs
+            ? lease.WaitForAsync(jobs, TimeSpan.FromMilliseconds(step.Ms))
+            : WaitAsync(step.Ms, stop));
+        return $"{run.Token}";
+    }
+
+    // Half of the handlers ignore a request to stop, which produces late saves and acks.
+    private Task WaitAsync(int ms, CancellationToken stop)
+    {
+        var time = _process.Clock;
+        return Task.Delay(TimeSpan.FromMilliseconds(ms), time, _process.Random() % 2 == 0 ? stop : default);
     }
 }

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Sched.Sdk;
 using Sched.Tests.BlackBox;
 using Sched.Tests.Simulator.Clock;
@@ -11,11 +10,8 @@ internal sealed class StreamingWorker(World world, Process process, History hist
     private readonly ScriptedHandler _handler = new(history, process, world.Options.Slots);
     private readonly Dictionary<long, HandlerRun> _runs = [];
     private readonly CancellationTokenSource _stop = new();
-    private SchedClient? _client;
 
     public Process Process => process;
-
-    private SchedClient Client => _client ??= new SchedClient(ClientActor.OptionsOf(world, process));
 
     public void Start(Action stopped) => world.Run(process, async () =>
     {
@@ -50,9 +46,11 @@ internal sealed class StreamingWorker(World world, Process process, History hist
     private async ValueTask<JobResult> HandleAsync(JobContext job, CancellationToken stop)
     {
         var run = _runs[job.FencingToken] = _handler.Begin(job.Id, job.Queue, job.FencingToken, job.Attempt);
-        return await _handler.RunAsync(run, new ScriptedLease(this, job), stop) switch
+        var lease = new ScriptedLease(job);
+        return await _handler.RunAsync(run, lease, stop) switch
         {
-            HandlerOutcome.Success => JobResult.Success(),
+            _ when lease.Uncaught is { } failure => throw failure,
+            HandlerOutcome.Success => JobResult.Success(ScriptedHandler.ResultOf(run)),
             HandlerOutcome.Retry => JobResult.Retry("Not now."),
             HandlerOutcome.Fail => JobResult.Fail("Never."),
             HandlerOutcome.Snooze => JobResult.Snooze(Script.SnoozeTime),
@@ -69,28 +67,45 @@ internal sealed class StreamingWorker(World world, Process process, History hist
     {
     }
 
-    private sealed class ScriptedLease(StreamingWorker worker, JobContext job) : IScriptedLease
+    private sealed class ScriptedLease(JobContext job) : IScriptedLease
     {
         public ReadOnlyMemory<byte> Payload => job.Payload;
 
-        public ReadOnlyMemory<byte> SavedState => job.SavedState;
+        public string? Cursor => job.GetCursor<string>();
 
-        public Task SaveAsync(byte[] state) => job.SaveStateAsync(state);
+        public ChildFailedException? Uncaught { get; private set; }
 
-        public async Task<(string Id, bool IsDuplicate)> SubmitChildAsync(string name, ByteString payload)
+        public Task<string> StepAsync(string name, Func<Task<string>> step) => job.StepAsync(name, step);
+
+        public Task SaveCursorAsync(string cursor) => job.SaveCursorAsync(cursor);
+
+        public Task WaitForAsync(string[] jobs, TimeSpan timeout) =>
+            job.WaitForAsync(WaitTargets.ForJobs(jobs), timeout);
+
+        public async Task<string?[]?> RunChildrenAsync(string name, Stage group, bool catches)
         {
-            var child = await worker.Client.SubmitAsync(new JobRequest
+            var children = group.Children!.Select(child => new JobRequest
             {
-                Id = name,
-                ChildOf = job,
                 Type = Script.Type,
                 Queue = Queues.Plain,
-                Payload = payload.Memory,
+                Payload = child.ToPayload().Memory,
+                Delay = group.Ms > 0 ? TimeSpan.FromMilliseconds(group.Ms) : null,
             });
-            return (child.Id, child.IsDuplicate);
-        }
+            if (catches)
+            {
+                var outcomes = await job.RunChildrenWithOutcomesAsync<string>(name, children);
+                return [.. outcomes.Select(static each => each.IsSuccess ? each.Result : null)];
+            }
 
-        public Task SuspendAsync(byte[] state, IReadOnlyList<string> jobs, TimeSpan timeout) =>
-            job.SuspendAsync(state, WaitTargets.ForJobs(jobs), timeout);
+            try
+            {
+                return [.. await job.RunChildrenAsync<string>(name, children)];
+            }
+            catch (ChildFailedException failure)
+            {
+                Uncaught = failure;
+                return null;
+            }
+        }
     }
 }

@@ -71,7 +71,7 @@ internal enum OperationKind
     /// <summary>Raises the feature level, if all members are reachable.</summary>
     FinalizeUpgrade,
 
-    /// <summary>Submits a chain of dependents in one call. The first job's parents are recent jobs.</summary>
+    /// <summary>Submits a chain of dependents in one call. The first job's dependencies are recent jobs.</summary>
     SubmitDependents,
 
     /// <summary>Submits more payload than a log entry may read, and cancels the jobs with one request.</summary>

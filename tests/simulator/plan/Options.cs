@@ -101,7 +101,7 @@ internal sealed record Options
     /// <summary>If true, keys get overrides, keys and queues are paused, and handlers report rate limits.</summary>
     public bool HasKeySettings { get; init; }
 
-    /// <summary>If true, jobs have parents, and handlers save state, submit children and suspend their jobs.</summary>
+    /// <summary>If true, jobs have dependencies, and handlers save state, wait, and run steps and children.</summary>
     public bool HasWaits { get; init; }
 
     /// <summary>If true, the second worker cannot read saved state.</summary>
