@@ -17,13 +17,18 @@ internal sealed class EngineState : IDisposable
         KeySettings = new KeySettingsTable(Context, Queues);
         Pins = new PinTable(Context, Queues);
         Waits = new WaitTable(Context, Queues, Pins);
-        SavedStates = new SavedStateTable(Context, Queues, Waits, Pins);
+        SavedStates = new SavedStateTable(Context, Queues, Waits);
+        Claims = new ClaimTable(Context, Queues, Waits);
+        Precedence = new PrecedenceTable(Context);
+        StateReserve = new ReservePool(Context, FamilyLimit.SavedStates, SavedStates.CountUsage);
+        ReferenceReserve = new ReservePool(Context, FamilyLimit.WaitReferences, Waits.CountUsage);
+        Families = new FamilyTable(Context, Runs, Pins, Waits, SavedStates, Claims, Precedence);
         ReadyRuns = new ReadyRuns(Context, ChunkPool, Runs, Queues, KeySettings, Waits, SavedStates);
         Leases = new LeaseTable(Context, Records, ChunkPool, Runs, Queues, ReadyRuns);
         Batches = new BatchTable(Context, Queues, Waits);
         BulkOperations = new BulkTable(Context);
         History = new RunHistory(
-            Context, Records, ChunkPool, Runs, Queues, Batches, BulkOperations, Waits, Pins, SavedStates);
+            Context, Records, ChunkPool, Runs, Queues, Batches, BulkOperations, Waits, Pins, Families);
         TimeZones = new TimeZoneTable(Context);
         AppBuilds = new AppBuildTable(Context, Queues);
         ScheduleChanges = new ScheduleChangeLog(Context, Records, Runs, Queues, History);
@@ -44,6 +49,11 @@ internal sealed class EngineState : IDisposable
     public PinTable Pins { get; }
     public WaitTable Waits { get; }
     public SavedStateTable SavedStates { get; }
+    public ClaimTable Claims { get; }
+    public PrecedenceTable Precedence { get; }
+    public ReservePool StateReserve { get; }
+    public ReservePool ReferenceReserve { get; }
+    public FamilyTable Families { get; }
     public ReadyRuns ReadyRuns { get; }
     public LeaseTable Leases { get; }
     public BatchTable Batches { get; }
@@ -104,7 +114,8 @@ internal sealed class EngineState : IDisposable
         (EngineSection.Batches, < FeatureLevels.Version1) => [Batches],
 
         // The waits follow the batches, so that restoring a batch reports no change to them.
-        (EngineSection.Batches, _) => [Batches, Waits, Pins, SavedStates],
+        (EngineSection.Batches, _) =>
+            [Batches, Waits, Pins, SavedStates, Claims, Precedence, StateReserve, ReferenceReserve, Families],
         (EngineSection.Zones, _) => [TimeZones],
         (EngineSection.Builds, _) => [AppBuilds],
         (EngineSection.Schedules, _) => [Schedules],

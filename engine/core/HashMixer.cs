@@ -16,4 +16,16 @@ public static class HashMixer
 
     /// <summary>Adds a word to an order-dependent hash.</summary>
     public static ulong Combine(ulong chain, ulong word) => Mix(chain ^ Mix(word));
+
+    /// <summary>An order-dependent hash of several words.</summary>
+    internal static ulong CombineAll(params ReadOnlySpan<long> words)
+    {
+        var hash = 0UL;
+        foreach (var word in words)
+        {
+            hash = Combine(hash, (ulong)word);
+        }
+
+        return hash;
+    }
 }

@@ -23,6 +23,7 @@ public sealed partial class JobEngine : IDisposable
     private readonly ApplyContext _applyContext;
     private readonly RecordPrefetcher _prefetcher;
     private readonly WaitHandler _waitHandler;
+    private readonly AdmissionHandler _admission;
 
     public JobEngine(IJobStore store)
     {
@@ -32,29 +33,31 @@ public sealed partial class JobEngine : IDisposable
         var (ready, leases, history, batches) = (state.ReadyRuns, state.Leases, state.History, state.Batches);
         var (keyVersions, keySettings, bulk) = (state.KeyVersions, state.KeySettings, state.BulkOperations);
         var (waits, pins, savedStates) = (state.Waits, state.Pins, state.SavedStates);
+        var (families, claims, precedence) = (state.Families, state.Claims, state.Precedence);
         var (schedules, scheduleRuns, changeLog) = (state.Schedules, state.ScheduleRuns, state.ScheduleChanges);
 
-        var transitions = new RunTransitions(
-            entry, reads, runs, queues, ready, leases, history, scheduleRuns, batches, keySettings, waits);
-        var lookup = new RunLookup(entry, reads, runs, leases, history, state.ClockRewinder, batches, waits);
+        var (transitions, lookup) = (CreateTransitions(state), CreateLookup(state));
         _prefetcher = new RecordPrefetcher(entry, reads, runs, queues, leases, history);
         var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
         _waitHandler = new WaitHandler(entry, runs, waits, pins, transitions);
+        _admission = new AdmissionHandler(
+            entry, runs, queues, waits, savedStates, claims, precedence, state.StateReserve, state.ReferenceReserve,
+            transitions);
         QueueCommands = new QueueCommands(
             entry, queues, ready, bulk, state.AppBuilds, batches, state.Tokens, state.Settings, keySettings, waits,
-            savedStates);
+            families);
         JobMutationHandler = new JobMutationHandler(
-            entry, runs, queues, ready, history, batches, keyVersions, waits, pins, savedStates, transitions, lookup,
-            uniqueKeys, scheduleRuns);
+            entry, runs, queues, ready, history, batches, keyVersions, waits, pins, savedStates, families, transitions,
+            lookup, uniqueKeys, scheduleRuns);
         BulkOperationHandler = new BulkOperationHandler(
             entry, runs, queues, leases, history, batches, lookup, JobMutationHandler, bulk);
         BatchHandler = new BatchHandler(entry, reads, runs, queues, batches, BulkOperationHandler, scheduleRuns);
         var runFactory = new RunFactory(
-            entry, reads, runs, queues, ready, waits, savedStates, transitions, uniqueKeys, JobMutationHandler);
+            entry, reads, runs, queues, ready, waits, families, transitions, uniqueKeys, JobMutationHandler);
         SubmitHandler = new SubmitHandler(
-            entry, runs, queues, ready, history, scheduleRuns, batches, keyVersions, waits, savedStates, lookup,
-            uniqueKeys, runFactory);
+            entry, runs, queues, ready, history, scheduleRuns, batches, keyVersions, waits, families, claims,
+            _admission, lookup, uniqueKeys, runFactory);
         ScheduleHandler = new ScheduleHandler(
             entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, firing);
         OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, state.TimeZones);
@@ -62,7 +65,12 @@ public sealed partial class JobEngine : IDisposable
         GrantHandler = new GrantHandler(entry, queues, ready, leases);
         AckHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
         LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, savedStates, transitions, lookup);
-        SaveHandler = new SaveHandler(entry, runs, queues, ready, batches, waits, savedStates, transitions, lookup);
+        SaveHandler = new SaveHandler(
+            entry, runs, queues, ready, batches, waits, savedStates, families, precedence, _admission, transitions,
+            lookup);
+        ChildrenHandler =
+            new ChildrenHandler(runs, queues, savedStates, families, claims, _admission, transitions, lookup);
+        ChildStepHandler = new ChildStepHandler(entry, families, JobMutationHandler);
         KeySettingsHandler = new KeySettingsHandler(entry, runs, queues, ready, keyVersions, keySettings);
         TimeAdvanceHandler = CreateTimeAdvanceHandler(firing, transitions);
 
@@ -73,14 +81,16 @@ public sealed partial class JobEngine : IDisposable
         Keys = new KeyQueries(runs, queues, ready, keySettings);
         Runs = new RunQueries(store, runs, lookup);
         History = new HistoryQueries(entry, history);
-        SavedStates = new SavedStateQueries(entry, savedStates);
+        SavedStates = new SavedStateQueries(savedStates);
+        Families = new FamilyQueries(entry, runs, savedStates, families, lookup);
+        Capacity = new CapacityQueries(claims, precedence, _admission);
         Sessions = new SessionQueries(entry, queues, ready, leases);
         Schedules = new ScheduleQueries(
             entry, queues, schedules, scheduleRuns, changeLog, state.AppBuilds, ScheduleHandler);
         SchedulePlanning = new PlanningQueries(schedules, state.TimeZones);
         Calendars = new CalendarQueries(schedules.Calendars, CalendarHandler);
         Batches = new BatchQueries(batches);
-        Waits = new WaitQueries(runs, queues, ready, waits, pins, savedStates);
+        Waits = new WaitQueries(runs, queues, ready, waits, pins, savedStates, families);
         BulkOperations = new BulkOperationQueries(bulk);
         Cluster = new ClusterQueries(state.Tokens, state.Settings, state.Alerts, state.Notifications, state.AuditLog);
         Memory = new MemoryQueries(state.ChunkPool, queues, schedules);
@@ -94,6 +104,8 @@ public sealed partial class JobEngine : IDisposable
     public RunQueries Runs { get; }
     public HistoryQueries History { get; }
     public SavedStateQueries SavedStates { get; }
+    public FamilyQueries Families { get; }
+    public CapacityQueries Capacity { get; }
     public SessionQueries Sessions { get; }
     public ScheduleQueries Schedules { get; }
     public PlanningQueries SchedulePlanning { get; }
@@ -144,6 +156,8 @@ public sealed partial class JobEngine : IDisposable
     internal GrantHandler GrantHandler { get; }
     internal AckHandler AckHandler { get; }
     internal SaveHandler SaveHandler { get; }
+    internal ChildrenHandler ChildrenHandler { get; }
+    internal ChildStepHandler ChildStepHandler { get; }
     internal LeaseExpiryHandler LeaseExpiryHandler { get; }
 
     /// <summary>Applies one log entry.</summary>
@@ -182,6 +196,8 @@ public sealed partial class JobEngine : IDisposable
         }
 
         _waitHandler.Settle();
+        ChildrenHandler.Settle();
+        _admission.Settle();
         State.Runs.FlushStateHash();
         AddToDigest(effects.GrantedLeases);
     }
@@ -206,6 +222,14 @@ public sealed partial class JobEngine : IDisposable
 
     public void Dispose() => State.Dispose();
 
+    private static RunTransitions CreateTransitions(EngineState state) => new(
+        state.Context, state.Records, state.Runs, state.Queues, state.ReadyRuns, state.Leases, state.History,
+        state.ScheduleRuns, state.Batches, state.KeySettings, state.Waits, state.SavedStates, state.Claims);
+
+    private static RunLookup CreateLookup(EngineState state) => new(
+        state.Context, state.Records, state.Runs, state.Leases, state.History, state.ClockRewinder, state.Batches,
+        state.Waits, state.SavedStates, state.Claims);
+
     // The order of the timed parts and of the cleanups affects the results.
     private TimeAdvanceHandler CreateTimeAdvanceHandler(ScheduleFiring firing, RunTransitions transitions)
     {
@@ -213,7 +237,7 @@ public sealed partial class JobEngine : IDisposable
         ITimedPart[] parts =
         [
             ready, firing, transitions, LeaseExpiryHandler, KeySettingsHandler, new ReadyRuns.QueueLimitScan(ready),
-            CalendarHandler, _waitHandler,
+            CalendarHandler, _waitHandler, ChildrenHandler, _admission,
         ];
         Action[] cleanups =
         [
@@ -233,9 +257,9 @@ public sealed partial class JobEngine : IDisposable
             return Result.FromCode(ResultCode.Done) with { IsCutShort = true };
         }
 
-        // A bulk operation keeps the rest of its step itself, so that it survives a change of leader.
+        // A bulk operation or group keeps the rest of its step itself, so that it survives a change of leader.
         var result = ApplyAndAudit(command.TakeItems(count));
-        return result with { IsCutShort = result.Code == ResultCode.Done && command is not BulkStep };
+        return result with { IsCutShort = result.Code == ResultCode.Done && command is not (BulkStep or ChildStep) };
     }
 
     private Result ApplyAndAudit(Command command)

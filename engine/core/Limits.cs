@@ -215,7 +215,7 @@ public static class Limits
 
     /// <summary>
     /// The maximum number of wait references in a cluster. Each wait holds two per job and one per batch, and each
-    /// parent holds one per child. One namespace can use half.
+    /// parent holds four per group and two per child. One namespace can use half.
     /// </summary>
     /// <remarks>A reference is a target or a pin, and uses about 100 bytes. A small leader lowers the limit.</remarks>
     public const int MaxWaitReferences = 10_000_000;
@@ -223,8 +223,49 @@ public static class Limits
     /// <summary>The maximum number of jobs and batches that a dependent or a suspended job waits for.</summary>
     public const int MaxWaitTargets = 100;
 
+    /// <summary>The maximum number of children in a group.</summary>
+    public const int MaxChildrenPerGroup = 10_000;
+
     /// <summary>The maximum number of children per job. Starting over resets the count.</summary>
-    public const int MaxChildrenPerJob = 10_000;
+    public const int MaxChildrenPerJob = 100_000;
+
+    /// <summary>The maximum number of groups of children per job. Starting over resets the count.</summary>
+    public const int MaxGroupsPerJob = 1_000;
+
+    /// <summary>The maximum number of levels of descendants below a family's root.</summary>
+    public const int MaxFamilyDepth = 8;
+
+    /// <summary>How much of a child's error its parent receives.</summary>
+    public const int MaxChildErrorBytes = 200;
+
+    /// <summary>The wait references that a group of children counts as, in proportion to its memory.</summary>
+    public const int ReferencesPerGroup = 4;
+
+    /// <summary>The wait references that a child counts as: its row and its pin.</summary>
+    public const int ReferencesPerChild = 2;
+
+    /// <summary>The first delay of a parent whose children the cluster cannot accept now.</summary>
+    public const long MinChildRetryMs = 10_000;
+
+    /// <summary>The longest delay of a parent whose children the cluster cannot accept now.</summary>
+    public const long MaxChildRetryMs = 5 * 60_000L;
+
+    /// <summary>
+    /// How long a job keeps its precedence while its family is idle. The time doubles with each unfinished job of the
+    /// namespace that has lost its precedence.
+    /// </summary>
+    public const long PrecedenceTimeoutMs = 10 * 60_000L;
+
+    /// <summary>
+    /// The maximum number of children that one step cancels or requeues. They use a quarter of an entry's work budget.
+    /// </summary>
+    public const int MaxChildrenPerStep = 256;
+
+    /// <summary>The maximum number of groups that one log entry finishes, and of its turns at admission.</summary>
+    public const int MaxFamilyUpdatesPerEntry = 1_024;
+
+    /// <summary>How many failures make a job dead, even if it makes progress. A requeue resets the count.</summary>
+    public const int MaxFailuresPerJob = 1_000;
 
     /// <summary>How many times a job can be suspended. A requeue resets the count.</summary>
     public const int MaxSuspensionsPerJob = 1_000;
@@ -247,7 +288,7 @@ public static class Limits
     /// </summary>
     public const int MaxWaitUpdatesPerEntry = MaxWorkUnitsPerEntry / WorkUnitsPerOutcome;
 
-    /// <summary>The maximum number of pins on finished jobs' records that one log entry releases.</summary>
+    /// <summary>The maximum number of pins that one log entry releases, and of children that it drops.</summary>
     public const int MaxUnpinsPerEntry = 4_096;
 
     /// <summary>The maximum number of unfinished batches per namespace.</summary>

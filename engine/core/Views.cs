@@ -159,6 +159,12 @@ public readonly record struct RunView(
 
     /// <summary>Whether the run's handler waits for other jobs. <see cref="DueMs"/> is then the timeout.</summary>
     public bool IsSuspended { get; init; }
+
+    /// <summary>
+    /// Whether the run waits for its children or for room. Unless it waits to retry, <see cref="DueMs"/> is then only
+    /// its <see cref="FirstDueMs"/>.
+    /// </summary>
+    public FamilyWait FamilyWait { get; init; }
 }
 
 /// <summary>A schedule that needs more occurrences planned.</summary>

@@ -25,7 +25,7 @@ internal sealed partial class FollowUpSubmitter(
     // about one maximum-size client request.
     private const int MaxConcurrentSubmits = 64;
 
-    // The maximum number of bytes of the parent job's result or error that are copied into a header of the follow-up
+    // The maximum number of bytes of the predecessor's result or error that are copied into a header of the follow-up
     // job. The text is cut further if the headers would exceed their total size limit.
     private const int MaxParentResultOrErrorBytes = 1_024;
     private const int MaxTotalHeaderBytes = 4_096;
@@ -135,8 +135,8 @@ internal sealed partial class FollowUpSubmitter(
             : BuildParentHeaders(in job, in outcome, parentQueue, epochUnixMs);
         AddBatchHeaders(batch, metadata);
 
-        // The follow-up inherits the parent's queue, fairness key and headers unless it sets its own. For a batch's
-        // follow-up, the parent is the batch's first job.
+        // The follow-up inherits the predecessor's queue, fairness key and headers unless it sets its own. For a
+        // batch's follow-up, the predecessor is the batch's first job.
         var template = FollowUpTemplate.Read(pending.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead);
         var body = JobBody.Read(template.Job.Body);
         var queue = template.Queue.Length > 0 ? template.Queue : parentQueue;
@@ -144,8 +144,9 @@ internal sealed partial class FollowUpSubmitter(
         var headers = MergeHeaders(JobBody.Read(parent.Body).Headers, body.Headers, metadata);
         var bytes = new ArrayBufferWriter<byte>();
 
-        // The result is copied, so that the follow-up needs neither a role to read its parent nor the parent's record.
-        body = body with { ParentResult = outcome.State == RunState.Succeeded ? outcome.ResultOrError : default };
+        // The result is copied, so that the follow-up needs neither a role to read its predecessor nor the
+        // predecessor's record.
+        body = body with { PredecessorResult = outcome.State == RunState.Succeeded ? outcome.ResultOrError : default };
         (body with { Headers = headers, Owner = JobBody.Read(job.Spec.Body).Owner }).Write(bytes);
         var spec = new NewJob
         {
@@ -164,7 +165,7 @@ internal sealed partial class FollowUpSubmitter(
         }
     }
 
-    // Builds headers that describe the parent job, for use in notifications such as emails.
+    // Builds headers that describe the predecessor, for use in notifications such as emails.
     private static Dictionary<string, string> BuildParentHeaders(
         in JobRecord parent, in OutcomeRecord outcome, string queue, long epochUnixMs)
     {
@@ -217,8 +218,8 @@ internal sealed partial class FollowUpSubmitter(
         }
     }
 
-    // Merges the headers of a follow-up job. Its own headers override those inherited from the parent. The parent's
-    // "sched-" headers are not inherited, because they describe the parent's own parent.
+    // Merges the headers of a follow-up job. Its own headers override those inherited from the predecessor. The
+    // predecessor's "sched-" headers are not inherited, because they describe the predecessor's own predecessor.
     private static KeyValuePair<string, string>[] MergeHeaders(
         KeyValuePair<string, string>[] parent, KeyValuePair<string, string>[] own, Dictionary<string, string> metadata)
     {

@@ -83,6 +83,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             _scheduleDriver,
             new BulkOperationRunner(
                 host, _proposalLanes, () => FailedRequestHashes(), _backgroundTasks, time, options, logger),
+            new ChildStepRunner(
+                host, _proposalLanes, payloads, () => FailedRequestHashes(), _backgroundTasks, time, options, logger),
         ];
         _readBarrier = new SharedBarrier(log);
         _appliedEntryMailbox = new Mailbox<AppliedEntry>(scheduler, OnApplied);
@@ -248,6 +250,14 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     {
         await WhenServingAsync();
         return await _sessionTracker.SaveStateAsync(session, save);
+    }
+
+    /// <summary>Admits a job's children, or suspends the job. Sets the session number of the command's lease.</summary>
+    /// <exception cref="FeatureNotEnabledException">The cluster's feature level is too low.</exception>
+    public async Task<Result> RunChildrenAsync(SessionId session, RunChildren request)
+    {
+        await WhenServingAsync();
+        return await _sessionTracker.RunChildrenAsync(session, request);
     }
 
     /// <summary>

@@ -19,7 +19,7 @@ internal sealed class BatchHandler(
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
 
-        if (!CommandBounds.IsValid(open.Batch) || open.Batch.Id.IsEmpty || open.Batch.HasParent)
+        if (!CommandBounds.IsValid(open.Batch) || open.Batch.Id.IsEmpty || open.Batch.IsDependentOrChild)
         {
             return Result.FromCode(ResultCode.OutOfBounds);
         }

@@ -63,6 +63,8 @@ internal sealed class BulkOperationHandler(
             return Result.FromCode(ResultCode.OutOfBounds);
         }
 
+        // The groups of children that a requeue reopens inherit the restriction of the operation's caller.
+        entry.CommandRestrictions = new() { LacksCommandRole = operation.StartCommand.Restrictions.LacksCommandRole };
         var counts = new SortedDictionary<ResultCode, long> { [ResultCode.Done] = 0 };
         foreach (var rejection in operation.Rejections)
         {

@@ -24,7 +24,7 @@ internal static class CommandBounds
         && (job.Spec.Unique is not { } unique || unique is { Key.Length: <= MaxNameBytes, Version: >= 0 })
         && (long)job.Spec.OnSuccess.Length + job.Spec.OnDead.Length <= Limits.MaxFollowUpBytes
         && job.Spec.Body.Length <= MaxBlobBytes
-        && (!job.HasParent || HasValidParents(in job))
+        && (!job.IsDependentOrChild || HasValidLinks(in job))
         && IsValidDuration(job.Spec.StartDeadlineMs)
         && (job.Spec.Policy is not { } policy || IsValid(policy));
 
@@ -102,7 +102,7 @@ internal static class CommandBounds
         && schedule.Definition.Length <= MaxBlobBytes
         && schedule.BackfillAfterMs is null or <= Limits.MaxDueMs
         && IsValid(schedule.Job)
-        && !schedule.Job.HasParent
+        && !schedule.Job.IsDependentOrChild
         && IsValid(schedule.Rules);
 
     public static bool IsValid(in ScheduleStep step)
@@ -124,7 +124,7 @@ internal static class CommandBounds
             }
         }
 
-        return IsValid(step.Job) && !step.Job.HasParent
+        return IsValid(step.Job) && !step.Job.IsDependentOrChild
             && (step.Calendar is not { } calendar || IsValid(calendar, step.Skipped));
     }
 
@@ -139,6 +139,14 @@ internal static class CommandBounds
         && start.Change.Queue.Length <= Limits.MaxNameChars
         && IsValidDuration(start.Change.SpreadMs)
         && Enum.IsDefined(start.Change.Kind);
+
+    public static bool IsValid(RunChildren request) =>
+        request.Name.Length is > 0 and <= Limits.MaxNameChars
+        && request.Count is >= 0 and <= Limits.MaxChildrenPerGroup
+        && request.Hash.Length <= RunChildren.MaxHashBytes
+        && request.QuotaBytes is >= 0 and <= Limits.MaxPayloadBytesPerNamespace
+        && request.ResumeLimits.IsValid
+        && Enum.IsDefined(request.Action);
 
     public static bool IsValid(ClaimScheduleSet claim) =>
         claim.Set.Length is > 0 and <= Limits.MaxNameChars
@@ -171,14 +179,14 @@ internal static class CommandBounds
         IsValidDuration(item.DelayMs) && item.RunMs >= 0 && item.Detail.Length <= MaxBlobBytes
         && item.Key.Length <= MaxNameBytes;
 
-    private static bool HasValidParents(in NewJob job) =>
+    private static bool HasValidLinks(in NewJob job) =>
         job is { SourceFollowUp: null, TriggeredScheduleName.IsEmpty: true, Spec.After.Length: <= MaxBlobBytes }
-        && (job.ChildOf is null
-            || (!job.Id.IsEmpty && job.BatchName.IsEmpty
-                && job.Spec.Unique?.OnConflict != UniqueConflict.ReturnExisting))
+        && (job.Child is null
+            || (job is { Child.Index: >= 0, Id.IsEmpty: false, BatchName.IsEmpty: true }
+                && job.Spec.Unique is null or { Version: 0, OnConflict: not UniqueConflict.ReturnExisting }))
         && (job.Spec.After.IsEmpty
-            ? job.Parents is null
-            : job.Parents is
+            ? job.Dependencies is null
+            : job.Dependencies is
             {
                 Targets.Length: > 0 and <= Limits.MaxWaitTargets,
                 Kind: WaitKind.WaitOnFailure or WaitKind.CancelOnFailure or WaitKind.RunOnFailure,

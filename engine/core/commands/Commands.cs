@@ -276,7 +276,7 @@ public enum FollowUpKind : byte
 }
 
 /// <summary>A follow-up that could not be submitted.</summary>
-/// <param name="FollowUp">Identifies the follow-up and its parent run or batch.</param>
+/// <param name="FollowUp">Identifies the follow-up and its predecessor.</param>
 /// <param name="Code">Why it was rejected.</param>
 /// <param name="RejectedAtMs">When it was rejected, on the steady clock.</param>
 public sealed record RejectedFollowUp(FollowUp FollowUp, ResultCode Code, long RejectedAtMs)

@@ -8,7 +8,7 @@ namespace Sched.Engine;
 public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs) : Command
 {
     public override int MinFeatureLevel =>
-        Array.Exists(Jobs, static job => job.HasParent) ? FeatureLevels.Version1 : FeatureLevels.Initial;
+        Array.Exists(Jobs, static job => job.IsDependentOrChild) ? FeatureLevels.Version1 : FeatureLevels.Initial;
 
     public override int CountItems() => Jobs.Length;
 
@@ -30,9 +30,9 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
     {
         foreach (ref readonly var job in Jobs.AsSpan())
         {
-            if (job.ChildOf is { } lease)
+            if (job.Child is { } child)
             {
-                leases.CreateRunRows(lease);
+                leases.CreateRunRows(child.Lease);
             }
         }
     }
@@ -137,7 +137,7 @@ public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : C
 public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDuplicateRun)
     : JobListCommand(Namespace, Jobs)
 {
-    /// <summary>Whether the requeued jobs lose their saved state, and their children get new IDs.</summary>
+    /// <summary>Whether the requeued jobs lose their saved state, and their children are cancelled.</summary>
     public bool StartsOver { get; init; }
 
     public override int MinFeatureLevel => StartsOver ? FeatureLevels.Version1 : FeatureLevels.Initial;

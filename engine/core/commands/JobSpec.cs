@@ -27,8 +27,8 @@ public readonly record struct JobSpec
     public ReadOnlyMemory<byte> OnDead { get; init; }
 
     /// <summary>
-    /// The job's parents as the client named them; empty for none. Opaque to the engine, which uses
-    /// <see cref="NewJob.Parents"/>.
+    /// The job's dependencies as the client named them; empty for none. Opaque to the engine, which uses
+    /// <see cref="NewJob.Dependencies"/>.
     /// </summary>
     public ReadOnlyMemory<byte> After { get; init; }
 

@@ -34,11 +34,13 @@ public readonly record struct NewJob
     public ReadOnlyMemory<byte> BatchName { get; init; }
 
     /// <summary>What must finish first. Set if and only if <see cref="JobSpec.After"/> is not empty.</summary>
-    public Parents? Parents { get; init; }
+    public Dependencies? Dependencies { get; init; }
 
-    /// <summary>For a child, the lease of the running job that submits it. A child has an ID and no batch.</summary>
-    public LeaseRef? ChildOf { get; init; }
+    /// <summary>Set if the job is a child.</summary>
+    public ChildRef? Child { get; init; }
 
-    /// <summary>Whether the job is a dependent or a child.</summary>
-    internal bool HasParent => Parents is not null || ChildOf is not null || !Spec.After.IsEmpty;
+    /// <inheritdoc cref="RunChildren.GetQuotaBytes"/>
+    internal long ChildQuotaBytes => RunChildren.GetQuotaBytes(Spec, Dependencies?.Targets.Length ?? 0);
+
+    internal bool IsDependentOrChild => Dependencies is not null || Child is not null || !Spec.After.IsEmpty;
 }

@@ -191,7 +191,7 @@ public enum ResultCode : byte
     /// <summary>A batch to wait for is still open.</summary>
     BatchOpen = 65,
 
-    /// <summary>The job would wait for itself: through a batch, an ordered key or a unique key.</summary>
+    /// <summary>The job would wait for itself: through a batch, a child, an ordered key or a unique key.</summary>
     WaitCycle = 66,
 
     /// <summary>The job has only one attempt, so it cannot save state or be suspended.</summary>
@@ -200,11 +200,11 @@ public enum ResultCode : byte
     /// <summary>The job has reached <see cref="Limits.MaxSuspensionsPerJob"/>.</summary>
     TooManySuspensions = 68,
 
-    /// <summary>The parent has reached <see cref="Limits.MaxChildrenPerJob"/>.</summary>
-    TooManyChildren = 69,
+    /// <summary>The group could never be admitted. The result names the <see cref="FamilyLimit"/>.</summary>
+    FamilyTooLarge = 69,
 
-    /// <summary>The cluster has reached <see cref="Limits.MaxSavedStates"/>, or the namespace its share.</summary>
-    TooManySavedStates = 70,
+    /// <summary>Nothing was saved. The lease has ended, and the job starts again when it is admitted.</summary>
+    WaitsForCapacity = 70,
 
     /// <summary>The cluster would exceed <see cref="Limits.MaxWaitReferences"/>, or the namespace its share.</summary>
     TooManyWaitReferences = 71,
@@ -214,4 +214,16 @@ public enum ResultCode : byte
 
     /// <summary>The namespace has reached <see cref="NamespaceLimits.MaxRetainedBatches"/>.</summary>
     BatchQuota = 73,
+
+    /// <summary>The parent has no group of children with this name.</summary>
+    GroupNotFound = 74,
+
+    /// <summary>The group exists with another count or hash.</summary>
+    ChildrenChanged = 75,
+
+    /// <summary>The group is admitted, and not all of its children have been submitted.</summary>
+    ChildrenMissing = 76,
+
+    /// <summary>The parent's lease has ended: it has a <see cref="FamilyWait"/>, or was cancelled.</summary>
+    Suspended = 77,
 }

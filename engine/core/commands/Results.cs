@@ -71,6 +71,9 @@ public sealed class Effects
     /// <summary>Whether a bulk operation has started.</summary>
     public bool HasStartedBulkOperation { get; set; }
 
+    /// <summary>Whether a group of children has begun to need <see cref="ChildStep"/> commands.</summary>
+    public bool HasChildSteps { get; set; }
+
     /// <summary>
     /// If not null, receives the runs and batches that changed, possibly several times each. Leases of plain runs are
     /// only in <see cref="GrantedLeases"/>, and becoming due is not reported. The engine never reads this list.
@@ -90,7 +93,7 @@ public sealed class Effects
         PausedQueues.Clear();
         PausedKeys.Clear();
         FollowUpsToSubmit.Clear();
-        NeedsSchedulePlanning = HasStartedBulkOperation = false;
+        NeedsSchedulePlanning = HasStartedBulkOperation = HasChildSteps = false;
     }
 }
 

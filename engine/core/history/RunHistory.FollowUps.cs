@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class RunHistory
 {
-    // Pending follow-ups. Each records its parent run's queue, which cannot be deleted until the follow-up is
+    // Pending follow-ups. Each records its predecessor's queue, which cannot be deleted until the follow-up is
     // submitted.
     private readonly SortedSet<(long Seq, long Number, FollowUpKind Kind, uint Queue)> _pendingFollowUps = [];
 
@@ -26,7 +26,7 @@ internal sealed partial class RunHistory
     }
 
     /// <summary>
-    /// Lists pending job follow-ups in parent run order, then batch follow-ups. If there are too many, each kind may
+    /// Lists pending job follow-ups in predecessor order, then batch follow-ups. If there are too many, each kind may
     /// use at least half of <c>countMax</c>.
     /// </summary>
     public IReadOnlyList<FollowUp> ListPendingFollowUps(int maxCount)

@@ -148,6 +148,7 @@ internal sealed partial class RunHistory
                 {
                     ReleasePayload(run.Seq);
                     ReportFinishedJob(run.Seq, TargetStatus.Gone);
+                    families.Forget(run.Seq, cancelsChildren: false);
                     queue.AdjustRunCount(run.IsOutcomeUnknown ? RunState.Unknown : RunState.Dead, -1);
                 }
             }

@@ -15,7 +15,7 @@ internal sealed partial class RunHistory(
     BulkTable bulk,
     WaitTable waits,
     PinTable pins,
-    SavedStateTable savedStates) : IDisposable
+    FamilyTable families) : IDisposable
 {
     /// <summary>Sequence number of the newest outcome in the cluster.</summary>
     public long LastOutcomeNumber { get; set; }
@@ -61,6 +61,7 @@ internal sealed partial class RunHistory(
         var hours = queue.Retention.GetRetentionHours(outcome.State);
         outcome = outcome with
         {
+            HasChildren = outcome.HasChildren || families.HasChildren(outcome.Seq),
             RetentionHours = outcome.IsDeleted ? 1
                 : outcome.State != RunState.Succeeded ? hours
                 : Math.Max(hours, Math.Min(successHours, queue.Retention.GetRetentionHours(RunState.Dead))),
@@ -94,6 +95,7 @@ internal sealed partial class RunHistory(
             AdvanceOutcomeCounters(queue, RunState.Succeeded);
             ReleasePayload(run);
             waits.OnTargetChanged(new WaitTarget(run, IsBatch: false), TargetStatus.Succeeded);
+            families.OnOutcome(run, queue.NamespaceNumber, RunState.Succeeded, default);
             batches.RecordOutcome(run, RunState.Succeeded, successes.ExpiresAtMs);
             AppendToPage(
                 new OutcomeRecord { Seq = run, State = RunState.Succeeded, QueueId = queue.Number }, previous: 0);
@@ -213,17 +215,17 @@ internal sealed partial class RunHistory(
 
         RetainPayload(queue, in outcome);
         ReportFinishedJob(outcome.Seq, WaitRules.GetStatus(in outcome));
+        families.OnOutcome(outcome.Seq, queue.NamespaceNumber, outcome.State, outcome.ResultOrError.Span);
         PurgeExpiredPayloads(queue, MaxPurgesPerOutcome);
     }
 
-    // Informs the job's waiters. Unless the job can be requeued, also drops what it kept for its next attempt.
+    // Informs the job's waiters. Unless the job can be requeued, also drops its own waits.
     private void ReportFinishedJob(long seq, TargetStatus status)
     {
         waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), status);
         if (status != TargetStatus.Failed)
         {
             waits.Remove(seq);
-            savedStates.Remove(seq);
         }
     }
 }

@@ -9,16 +9,18 @@ public sealed class WaitQueries
     private readonly WaitTable _waits;
     private readonly PinTable _pins;
     private readonly SavedStateTable _savedStates;
+    private readonly FamilyTable _families;
 
     internal WaitQueries(
-        RunTable runs, QueueTable queues, ReadyRuns ready, WaitTable waits, PinTable pins, SavedStateTable savedStates)
+        RunTable runs, QueueTable queues, ReadyRuns ready, WaitTable waits, PinTable pins, SavedStateTable savedStates,
+        FamilyTable families)
     {
         (_runs, _queues, _ready) = (runs, queues, ready);
-        (_waits, _pins, _savedStates) = (waits, pins, savedStates);
+        (_waits, _pins, _savedStates, _families) = (waits, pins, savedStates, families);
     }
 
-    /// <summary>A dependent's wait for its parents; null for other jobs.</summary>
-    public WaitView? FindParents(long seq) => _waits.FindParents(seq);
+    /// <summary>A dependent's wait for its dependencies; null for other jobs.</summary>
+    public WaitView? FindDependencies(long seq) => _waits.FindDependencies(seq);
 
     /// <summary>A job's current or last suspension; null if it has none.</summary>
     public WaitView? FindSuspension(long seq) => _waits.FindSuspension(seq);
@@ -40,8 +42,8 @@ public sealed class WaitQueries
             into.Add(new WaitTarget(first, IsBatch: false));
         }
 
-        // A job is suspended only after its parents have released it.
-        if ((FindSuspension(seq) ?? FindParents(seq)) is { HasEnded: false } wait)
+        // A job is suspended only after its dependencies have released it.
+        if ((FindSuspension(seq) ?? FindDependencies(seq)) is { HasEnded: false } wait)
         {
             foreach (var pending in wait.Targets.Where(static each => each.Status == TargetStatus.Pending))
             {
@@ -50,12 +52,17 @@ public sealed class WaitQueries
         }
     }
 
-    /// <summary>Whether a running job can be a prerequisite: it is awaited, or holds an ordered key.</summary>
+    /// <summary>Whether a running job can be a prerequisite: it is awaited, a child, or holds an ordered key.</summary>
     /// <param name="seq">The job.</param>
     /// <param name="batch">The number of its batch; 0 for none.</param>
     public bool MayBePrerequisite(long seq, long batch) => _ready.FindFirstInLine(seq) == seq
+        || _families.FindGroupOf(seq) is not null
         || _waits.IsAwaited(new WaitTarget(seq, IsBatch: false))
         || _waits.IsAwaited(new WaitTarget(batch, IsBatch: true));
+
+    /// <summary>The job that is first in line for a key; 0 if there is none, or the queue is not ordered.</summary>
+    public long FindFirstInLine(uint queue, HashKey hashKey, ReadOnlySpan<byte> key) =>
+        _ready.FindFirstInLine(_queues[queue], JobIds.ComputeKeyHash(hashKey, queue, key));
 
     /// <inheritdoc cref="WaitTable.GetAgeStartMs"/>
     public long GetAgeStartMs(long seq, long firstDueMs) => _waits.GetAgeStartMs(seq, firstDueMs);
@@ -64,7 +71,7 @@ public sealed class WaitQueries
     public IReadOnlyList<long> ListWaiters(WaitTarget target, int maxCount) =>
         [.. _waits.ListWaiters(target).Take(maxCount)];
 
-    /// <summary>The namespaces in which dependents wait for a failed parent to be requeued.</summary>
+    /// <summary>The namespaces in which dependents wait for a failed dependency to be requeued.</summary>
     public IReadOnlyList<BlockedDependents> ListBlocked() => _waits.ListBlocked();
 
     /// <summary>What counts toward <see cref="Limits.MaxWaitReferences"/> and the namespace's share.</summary>

@@ -32,7 +32,8 @@ internal sealed class NamespaceState(uint number, string name)
 
     /// <summary>True if nothing refers to the namespace any more, so its ID can be reused.</summary>
     public bool IsNumberReusable =>
-        IsDeleted && DeletedQueueCount == 0 && RetainedVersionCount == 0 && ResumeBytes == 0 && SavedStateCount == 0;
+        IsDeleted && DeletedQueueCount == 0 && RetainedVersionCount == 0 && ResumeBytes == 0 && SavedStateCount == 0
+        && WaitReferenceCount == 0;
 
     /// <summary>The number of open worker sessions.</summary>
     public int SessionCount { get; set; }
@@ -65,14 +66,22 @@ internal sealed class NamespaceState(uint number, string name)
 
     public long HandlerPausedKeyCount { get; set; }
 
-    /// <summary>The quota bytes of saved state, waits and pinned jobs. It is recounted from a snapshot.</summary>
+    /// <summary>
+    /// The quota bytes of saved state, waits, pins and reservations. It is recounted from a snapshot.
+    /// </summary>
     public long ResumeBytes { get; set; }
 
     /// <summary>The number of rows in <see cref="SavedStateTable"/>. It is recounted from a snapshot.</summary>
     public int SavedStateCount { get; set; }
 
-    /// <summary>The number of waits' targets and of pins. It is recounted from a snapshot.</summary>
+    /// <summary>The namespace's wait references. It is recounted from a snapshot.</summary>
     public long WaitReferenceCount { get; set; }
+
+    /// <summary>The children that were admitted but not yet submitted. It is recounted from a snapshot.</summary>
+    public long ReservedChildCount { get; set; }
+
+    /// <summary>The runs that wait for capacity. It is recounted from a snapshot.</summary>
+    public int CapacityWaiterCount { get; set; }
 
     public long LiveJobCount { get; private set; }
 
@@ -82,6 +91,9 @@ internal sealed class NamespaceState(uint number, string name)
     /// </summary>
     public long PayloadBytes { get; private set; }
 
+    /// <summary>The jobs that count toward the job quota.</summary>
+    public long UsedQuotaJobs => LiveJobCount + _reservedJobCount + ReservedChildCount;
+
     /// <summary>The bytes that count toward the byte quota.</summary>
     public long UsedQuotaBytes =>
         PayloadBytes + _reservedBytes + ScheduleBytes + ResumeBytes
@@ -89,7 +101,7 @@ internal sealed class NamespaceState(uint number, string name)
 
     /// <summary>The quota that the namespace exceeds so far that its schedules start no runs; Done for none.</summary>
     public ResultCode QuotaBlockingScheduleRuns =>
-        LiveJobCount + _reservedJobCount > ScheduleRunQuotaFactor * _limits.Jobs ? ResultCode.JobQuota
+        UsedQuotaJobs > ScheduleRunQuotaFactor * _limits.Jobs ? ResultCode.JobQuota
         : UsedQuotaBytes > ScheduleRunQuotaFactor * _limits.PayloadBytes ? ResultCode.PayloadQuota
         : ResultCode.Done;
 
@@ -121,6 +133,12 @@ internal sealed class NamespaceState(uint number, string name)
 
     public ResultCode CheckByteQuota(long bytes) =>
         UsedQuotaBytes + bytes > _limits.PayloadBytes ? ResultCode.PayloadQuota : ResultCode.Done;
+
+    /// <summary>The quota that children would take beyond one and a half times its value.</summary>
+    public FamilyLimit FindExceededChildMargin(CapacityNeed need) =>
+        need.Jobs > 0 && 2 * (UsedQuotaJobs + need.Jobs) > 3 * _limits.Jobs ? FamilyLimit.Jobs
+        : need.Bytes > 0 && 2 * (UsedQuotaBytes + need.Bytes) > 3 * _limits.PayloadBytes ? FamilyLimit.Bytes
+        : FamilyLimit.None;
 
     /// <summary>Checks a submission against the rate, job count and payload size quotas.</summary>
     public ResultCode CheckSubmitQuotas(int jobs, long payloadBytes, long nowMs) =>
@@ -187,5 +205,5 @@ internal sealed class NamespaceState(uint number, string name)
     private bool IsWithinSubmitRate(long nowMs) => _submitRateLimiter.CanAcquire(in _submitRate, nowMs);
 
     private ResultCode CheckJobAndByteQuotas(int jobs, long payloadBytes) =>
-        LiveJobCount + _reservedJobCount + jobs > _limits.Jobs ? ResultCode.JobQuota : CheckByteQuota(payloadBytes);
+        UsedQuotaJobs + jobs > _limits.Jobs ? ResultCode.JobQuota : CheckByteQuota(payloadBytes);
 }

@@ -12,7 +12,7 @@ internal sealed class QueueCommands(
     ClusterSettings settings,
     KeySettingsTable keySettings,
     WaitTable waits,
-    SavedStateTable savedStates)
+    FamilyTable families)
 {
     public Result Put(PutNamespace put)
     {
@@ -162,7 +162,7 @@ internal sealed class QueueCommands(
         }
 
         // Dead jobs keep their waits and saved state, but nobody can requeue or delete them without the namespace.
-        if (!waits.TryRemoveAllInNamespace(ns.Number) || !savedStates.TryRemoveAllInNamespace(ns.Number)
+        if (!waits.TryRemoveAllInNamespace(ns.Number) || !families.TryRemoveAllInNamespace(ns.Number)
             || !batches.TryRemoveAllInNamespace(ns.Number))
         {
             return Result.FromCode(ResultCode.Partial);

@@ -145,6 +145,9 @@ public readonly record struct OutcomeRecord
     /// <summary>The run was deleted, so its payload, errors and output are not shown.</summary>
     public bool IsDeleted { get; init; }
 
+    /// <summary>Whether the run has submitted children, also before it started over.</summary>
+    public bool HasChildren { get; init; }
+
     /// <summary>The newer job with the same unique key that replaced this job; 0 for none.</summary>
     public long ReplacedBySeq { get; init; }
 

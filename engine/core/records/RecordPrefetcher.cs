@@ -20,8 +20,8 @@ internal sealed class RecordPrefetcher(
     public const int RecordsPerChunk = 32;
 
     /// <summary>
-    /// The size of the largest job, with 16 KiB for its type, headers, labels, keys and parents. Reading a job costs
-    /// this much if compaction may have dropped its payload.
+    /// The size of the largest job, with 16 KiB for its type, headers, labels, keys and dependencies. Reading a job
+    /// costs this much if compaction may have dropped its payload.
     /// </summary>
     public const int MaxJobBytes = Limits.MaxPayloadBytes + Limits.MaxFollowUpBytes + (16 * 1024);
 
@@ -89,6 +89,14 @@ internal sealed class RecordPrefetcher(
         }
     }
 
+    public void RequestJobs(ChildStep step)
+    {
+        for (var i = 0; i < step.Runs.Length; i++)
+        {
+            RequestChangedJob(i, step.Runs[i], needsOptions: step.Stage == GroupStage.Requeuing);
+        }
+    }
+
     public void RequestRecords(ReleaseRuns release)
     {
         foreach (var run in release.Runs)
@@ -101,7 +109,7 @@ internal sealed class RecordPrefetcher(
     {
         foreach (ref readonly var job in submit.Jobs.AsSpan())
         {
-            RequestTargets(job.Parents?.Targets ?? []);
+            RequestTargets(job.Dependencies?.Targets ?? []);
         }
 
         if (!queues.TryFindNamespace(submit.Namespace, out var ns))

@@ -12,6 +12,9 @@ internal sealed class SaveHandler(
     BatchTable batches,
     WaitTable waits,
     SavedStateTable savedStates,
+    FamilyTable families,
+    PrecedenceTable precedence,
+    AdmissionHandler admission,
     RunTransitions transitions,
     RunLookup lookup)
 {
@@ -25,7 +28,10 @@ internal sealed class SaveHandler(
         var slot = lookup.FindLeasedSlot(save.Lease);
         if (slot < 0)
         {
-            return Result.FromCode(IsRepeatedSuspension(save) ? ResultCode.Duplicate : ResultCode.LeaseLost);
+            return Result.FromCode(
+                IsRepeatedSuspension(save) ? ResultCode.Duplicate
+                : lookup.GetWaitAfterLease(save.Lease) == FamilyWait.Capacity ? ResultCode.WaitsForCapacity
+                : ResultCode.LeaseLost);
         }
 
         var run = runs[slot];
@@ -44,17 +50,25 @@ internal sealed class SaveHandler(
         }
 
         var code = CheckSuspension(in run, row, save.Suspension, out var targets);
-        code = code == ResultCode.Done ? CheckCapacity(row, targets) : code;
         if (code != ResultCode.Done)
         {
             return Result.FromCode(code);
         }
 
+        if (!AdmitOrSuspend(slot, save, targets))
+        {
+            return Result.FromCode(ResultCode.WaitsForCapacity, run.IsCancelling ? 1 : 0);
+        }
+
         // From here on the command cannot fail.
-        Store(row, save);
+        Store(savedStates.Find(run.Seq)!, save);
         if (save.Suspension is { } suspension)
         {
             SuspendOrCancel(slot, row.NamespaceNumber, targets, suspension);
+        }
+        else if (!save.WithoutProgress && !save.State.Span.SequenceEqual(row.State.Span))
+        {
+            transitions.RecordProgress(slot);
         }
 
         return Result.FromCode(ResultCode.Done, run.IsCancelling ? 1 : 0);
@@ -62,6 +76,7 @@ internal sealed class SaveHandler(
 
     private static bool IsWithinBounds(SaveState save) =>
         save is { Number: >= 1, State.Length: <= Limits.MaxSavedStateBytes, Step.Length: <= Limits.MaxNameChars }
+        && save.ResumeLimits.IsValid
         && (save.Suspension is not { } suspension
             || (suspension.Targets.Length is > 0 and <= Limits.MaxWaitTargets
                 && suspension is { MinMs: >= Limits.MinSuspensionMs, TimeoutMs: <= Limits.MaxSuspensionMs }
@@ -108,14 +123,13 @@ internal sealed class SaveHandler(
                 || (keyHash != 0 && runs.IsLive(target.Seq) && ready.GetKeyHash(target.Seq) == keyHash)));
     }
 
-    // The first save reserves the maximum size, so that a later save never fails on the quota.
-    private ResultCode CheckCapacity(SavedStateView row, TargetView[] targets)
+    // A run that has a row needs to be admitted only for a suspension.
+    private bool AdmitOrSuspend(int slot, SaveState save, TargetView[] targets)
     {
-        var addedBytes = Limits.MaxSavedStateBytes - row.QuotaBytes + waits.GetQuotaBytes(targets);
-        return !savedStates.HasCapacityFor(row.RunSeq, row.NamespaceNumber) ? ResultCode.TooManySavedStates
-            : !waits.HasCapacityFor(row.NamespaceNumber, targets) ? ResultCode.TooManyWaitReferences
-            : addedBytes > 0 ? queues.GetNamespace(row.NamespaceNumber).CheckByteQuota(addedBytes)
-            : ResultCode.Done;
+        var (seq, ns) = (save.Lease.Seq, queues[runs[slot].QueueId].NamespaceNumber);
+        var need = new CapacityNeed(0, 0, WaitTable.CountReferences(targets));
+        return (targets.Length == 0 && savedStates.Find(seq) is not null)
+            || admission.AdmitOrSuspend(slot, new CapacityClaim(families.GetPath(seq), ns, need, save.ResumeLimits));
     }
 
     private void Store(SavedStateView row, SaveState save)
@@ -132,6 +146,8 @@ internal sealed class SaveHandler(
             SuspensionCount = row.SuspensionCount + (suspends ? 1 : 0),
         });
         runs.NotifyWatchers(row.RunSeq);
+        families.MovePastFinishedGroups(row.RunSeq);
+        precedence.RecordActivity(row.NamespaceNumber, families.GetPath(row.RunSeq));
     }
 
     private void SuspendOrCancel(int slot, uint ns, TargetView[] targets, Suspension suspension)

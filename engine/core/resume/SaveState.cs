@@ -4,6 +4,11 @@ namespace Sched.Engine;
 /// Saves the state of a leased run, which every later attempt receives, and optionally suspends the run. The result has
 /// no items. Its <see cref="Result.ReturnValue"/> is 1 if the run was asked to stop, and otherwise 0.
 /// </summary>
+/// <remarks>
+/// A first save or a suspension must be admitted, which is the last check. Otherwise the result is
+/// <see cref="ResultCode.WaitsForCapacity"/>: the lease ends, and the run waits, or is cancelled if it was asked to
+/// stop. While it waits, a save with that lease gets the same result.
+/// </remarks>
 /// <param name="Lease">The lease, which must not have ended.</param>
 /// <param name="Number">Orders the saves of one lease, from 1. A retry repeats its number.</param>
 /// <param name="State">Opaque to the engine; at most <see cref="Limits.MaxSavedStateBytes"/>.</param>
@@ -12,6 +17,11 @@ public sealed record SaveState(LeaseRef Lease, long Number, ReadOnlyMemory<byte>
 {
     /// <summary>If set, the save also ends the lease, and the run waits without using an attempt.</summary>
     public Suspension? Suspension { get; init; }
+
+    /// <summary>Otherwise, a save that changes the state's bytes and does not suspend the run is progress.</summary>
+    public bool WithoutProgress { get; init; }
+
+    public ResumeLimits ResumeLimits { get; init; } = ResumeLimits.Default;
 
     public override int MinFeatureLevel => FeatureLevels.Version1;
 

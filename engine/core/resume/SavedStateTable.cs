@@ -3,11 +3,10 @@ using System.Collections.Immutable;
 namespace Sched.Engine;
 
 /// <summary>
-/// A row for each run that has saved state or submitted children. The row stays while the run can run again: while it
-/// is live, or dead and retained.
+/// A row for each run that was admitted to save state or submit children. The row stays while the run can run again:
+/// while it is live, or dead and retained.
 /// </summary>
-internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, WaitTable waits, PinTable pins)
-    : ISnapshotPart
+internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, WaitTable waits) : ISnapshotPart
 {
     private readonly SortedSet<(uint Namespace, long Seq)> _seqsByNamespace = [];
 
@@ -20,28 +19,16 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
     public SavedStateView? Find(long seq) =>
         !_rowsBySeq.IsEmpty && _rowsBySeq.TryGetValue(seq, out var row) ? row : null;
 
-    public bool HasState(long seq) => Find(seq) is { HasState: true };
+    public bool HasStateOrGroups(long seq) => Find(seq) is { HasStateOrGroups: true };
 
     /// <summary>Whether a save was accepted in the current lease of a leased run.</summary>
     public bool HasSavedInLease(in RunRow run) => Find(run.Seq) is { } row && row.SaveToken.Value == run.LeaseToken;
 
-    /// <summary>Whether the run has a row, or the limits allow another row.</summary>
-    public bool HasCapacityFor(long seq, uint ns) => _rowsBySeq.ContainsKey(seq)
-        || SharedCapacity.Allows(Limits.MaxSavedStates, Count, queues.GetNamespace(ns).SavedStateCount);
+    /// <summary>What counts toward the limit on saved states.</summary>
+    public (long InCluster, long InNamespace) CountUsage(uint ns) => (Count, queues.GetNamespace(ns).SavedStateCount);
 
-    /// <summary>Checks whether the limits allow another child of a run.</summary>
-    public ResultCode CheckChild(long parent, uint ns) =>
-        Find(parent) is { ChildCount: >= Limits.MaxChildrenPerJob } ? ResultCode.TooManyChildren
-        : HasCapacityFor(parent, ns) ? ResultCode.Done
-        : ResultCode.TooManySavedStates;
-
-    /// <summary>Counts a new child, and keeps its ID reserved while its parent can run again.</summary>
-    public void AddChild(long parent, uint ns, long child)
-    {
-        var row = Find(parent) ?? new SavedStateView(parent, ns);
-        Put(row with { ChildCount = row.ChildCount + 1 });
-        pins.Add(parent, GetPinGroup(row), ns, child);
-    }
+    /// <summary>The oldest run of a namespace that has a row; 0 for none.</summary>
+    public long FindFirstInNamespace(uint ns) => _seqsByNamespace.GetViewBetween((ns, 0), (ns, long.MaxValue)).Min.Seq;
 
     /// <summary>Adds or replaces a run's row. It must not refer to the log entry's buffer.</summary>
     public void Put(SavedStateView row)
@@ -60,30 +47,15 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
     {
         if (Find(seq) is { } row)
         {
-            UnpinChildren(row);
             _rowsBySeq = _rowsBySeq.Remove(seq);
             AdjustTotals(row, -1);
         }
     }
 
-    /// <summary>Removes the rows of a namespace. Returns false if the entry's budget ran out first.</summary>
-    public bool TryRemoveAllInNamespace(uint ns)
-    {
-        while (_seqsByNamespace.GetViewBetween((ns, 0), (ns, long.MaxValue)).Min.Seq is > 0 and var seq)
-        {
-            if (!entry.TrySpendWorkUnits(Limits.WorkUnitsPerOutcome))
-            {
-                return false;
-            }
-
-            Remove(seq);
-        }
-
-        return true;
-    }
-
-    /// <summary>Resets a run's suspension count along with its attempts. The run must not be suspended.</summary>
-    /// <param name="startsOver">Whether to also discard the state, the children and the last suspension.</param>
+    /// <summary>Resets a run's counts along with its attempts. The run must not be suspended.</summary>
+    /// <param name="startsOver">
+    /// Whether to also discard the state, the counts of children and the last suspension.
+    /// </param>
     public void OnRequeued(long seq, bool startsOver)
     {
         if (Find(seq) is not { } row)
@@ -93,15 +65,16 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
 
         if (!startsOver)
         {
-            Put(row with { SuspensionCount = 0 });
+            Put(row with { SuspensionCount = 0, EarlierFailureCount = 0 });
             return;
         }
 
-        UnpinChildren(row);
         waits.RemoveSuspension(seq);
         Put(new SavedStateView(seq, row.NamespaceNumber)
         {
             Generation = Math.Min(row.Generation, int.MaxValue - 1) + 1,
+            Ancestors = row.Ancestors,
+            HasChildren = row.HasChildren,
         });
     }
 
@@ -131,15 +104,4 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
         ns.SavedStateCount += sign;
         _ = sign > 0 ? _seqsByNamespace.Add((ns.Number, row.RunSeq)) : _seqsByNamespace.Remove((ns.Number, row.RunSeq));
     }
-
-    private void UnpinChildren(SavedStateView row)
-    {
-        if (row.ChildCount > 0)
-        {
-            pins.Release(row.RunSeq, GetPinGroup(row));
-        }
-    }
-
-    // Pins are released gradually, so each start needs its own group. Positive groups belong to waits.
-    private static long GetPinGroup(SavedStateView row) => -row.Generation;
 }

@@ -3,8 +3,8 @@ using System.Text;
 namespace Sched.Engine;
 
 /// <summary>
-/// What a run keeps between its attempts: its saved state, and its counts of suspensions and children. It is immutable,
-/// so that queries and snapshots can share it.
+/// What a run keeps between its attempts: its saved state, its place in its family, and its counts. It is immutable, so
+/// that queries and snapshots can share it.
 /// </summary>
 /// <param name="RunSeq">The run's sequence number.</param>
 /// <param name="NamespaceNumber">The namespace whose byte quota the state counts toward.</param>
@@ -31,19 +31,47 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
     /// <summary>How often the run was suspended since it was submitted or requeued.</summary>
     public int SuspensionCount { get; init; }
 
-    /// <summary>How many children the run has submitted since it was submitted or started over.</summary>
+    /// <summary>
+    /// The failures that progress has taken off the run's attempts since it was submitted or requeued.
+    /// </summary>
+    public int EarlierFailureCount { get; init; }
+
+    /// <summary>The run's ancestors when it got this row, from the root. Do not modify the array.</summary>
+    public long[] Ancestors { get; init; } = [];
+
+    /// <summary>The number of the run's groups of children.</summary>
+    public int GroupCount { get; init; }
+
+    /// <summary>The total size of those groups.</summary>
     public int ChildCount { get; init; }
+
+    /// <summary>See <see cref="OutcomeRecord.HasChildren"/>.</summary>
+    public bool HasChildren { get; init; }
+
+    /// <summary>The number of the group that the run is waiting for; 0 for none.</summary>
+    public long AwaitedGroup { get; init; }
+
+    /// <summary>The number of the group that a requeue reopens, unless the run has moved past it; 0 for none.</summary>
+    public long UncaughtGroup { get; init; }
 
     /// <summary>How often the run has started over. The IDs of its children depend on it.</summary>
     public int Generation { get; init; }
+
+    /// <summary>Whether only a worker that reads saved state can continue the run.</summary>
+    public bool HasStateOrGroups => HasState || GroupCount > 0;
+
+    internal long GroupReferenceCount =>
+        (GroupCount * Limits.ReferencesPerGroup) + (ChildCount * Limits.ReferencesPerChild);
 
     internal long QuotaBytes => HasState ? Limits.MaxSavedStateBytes : 0;
 
     /// <summary>The row's contribution to the state digest.</summary>
     internal ulong ComputeStateHash()
     {
-        var hash = HashMixer.Combine((ulong)RunSeq, ((ulong)NamespaceNumber << 32) | (uint)Generation);
-        hash = HashMixer.Combine(hash, ((ulong)(uint)SuspensionCount << 32) | (uint)ChildCount);
+        var hash = HashMixer.CombineAll(
+            RunSeq, NamespaceNumber, Generation, SuspensionCount, EarlierFailureCount,
+            (long)HashMixer.CombineAll(Ancestors), GroupCount, ChildCount, HasChildren ? 1 : 0, AwaitedGroup,
+            UncaughtGroup);
         if (!HasState)
         {
             return hash;
@@ -67,7 +95,13 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
             SaveNumber = fields.Serialize(row.SaveNumber),
             SuspendToken = fields.Serialize(row.SuspendToken),
             SuspensionCount = fields.Serialize(row.SuspensionCount),
+            EarlierFailureCount = fields.Serialize(row.EarlierFailureCount),
+            Ancestors = fields.Serialize(row.Ancestors),
+            GroupCount = fields.Serialize(row.GroupCount),
             ChildCount = fields.Serialize(row.ChildCount),
+            HasChildren = fields.Serialize(row.HasChildren),
+            AwaitedGroup = fields.Serialize(row.AwaitedGroup),
+            UncaughtGroup = fields.Serialize(row.UncaughtGroup),
             Generation = fields.Serialize(row.Generation),
         };
 }

@@ -11,6 +11,11 @@ internal sealed partial class JobMutationHandler
 
     public ResultCode Delete(long seq)
     {
+        if (families.IsResultNeeded(seq))
+        {
+            return ResultCode.InvalidState;
+        }
+
         if (!runs.LiveSeqs[seq])
         {
             if (history.TryFindOutcome(seq, out var outcome))

@@ -14,6 +14,7 @@ internal sealed partial class JobMutationHandler(
     WaitTable waits,
     PinTable pins,
     SavedStateTable savedStates,
+    FamilyTable families,
     RunTransitions transitions,
     RunLookup lookup,
     UniqueKeys uniqueKeys,
@@ -64,7 +65,8 @@ internal sealed partial class JobMutationHandler(
 
     /// <summary>
     /// Requeues a dead or retrying job with its attempts reset. A waiting job that has not failed is unchanged,
-    /// unless it starts over and has saved state or children. A suspended job cannot start over.
+    /// unless it starts over and has saved state, children or a <see cref="FamilyWait"/>. A suspended job cannot start
+    /// over.
     /// </summary>
     /// <param name="startsOver">See <see cref="RequeueJobs.StartsOver"/>.</param>
     public ResultCode Requeue(long seq, long dueMs, bool allowDuplicateRun, bool startsOver)
@@ -79,13 +81,19 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.InvalidState;
         }
 
-        var discardsState = startsOver && savedStates.Find(seq) is { HasState: true } or { ChildCount: > 0 };
+        var discardsState = startsOver && (savedStates.HasStateOrGroups(seq) || GetFamilyWait(seq) != FamilyWait.None);
         if (runs.TryGetSlot(seq, out var slot) && (runs[slot].FailureId > 0 || discardsState))
         {
             transitions.DequeueRun(slot);
             transitions.ClearFailure(slot);
             runs.RateLimitedRuns.Remove(seq);
-            savedStates.OnRequeued(seq, startsOver);
+            families.OnRequeued(seq, queues[runs[slot].QueueId].NamespaceNumber, startsOver);
+            if (startsOver)
+            {
+                // A late ack of the old handler must not finish the new start.
+                transitions.RevokeFencingToken(slot);
+            }
+
             ref var changed = ref runs.EditRow(slot);
             changed.AttemptCount = changed.UnchargedReleaseCount = changed.UnsupportedAckCount = 0;
 
@@ -93,6 +101,18 @@ internal sealed partial class JobMutationHandler(
         }
 
         return ResultCode.Done;
+    }
+
+    /// <summary>Requeues a dead child with its parent, regardless of the quotas. A rejected child stays dead.</summary>
+    /// <param name="dueMs">See <see cref="ChildGroupView.RequeueDueMs"/>.</param>
+    public void RequeueChild(long seq, long dueMs)
+    {
+        if (history.TryFindOutcome(seq, out _))
+        {
+            Requeue(
+                seq, Math.Max(dueMs, entry.RequestTimeMs), isDelay: dueMs == 0, allowDuplicateRun: false,
+                startsOver: false, ignoresQuotas: true);
+        }
     }
 
     private ResultCode Reschedule(long seq, long dueMs, RescheduleJobs change)
@@ -105,7 +125,7 @@ internal sealed partial class JobMutationHandler(
                 : Requeue(seq, dueMs, change.DueIsDelay, change.AllowDuplicateRun, startsOver: false);
         }
 
-        if (IsLeased(seq))
+        if (IsLeased(seq) || GetFamilyWait(seq) is FamilyWait.Children or FamilyWait.Capacity)
         {
             return ResultCode.InvalidState;
         }
@@ -190,6 +210,9 @@ internal sealed partial class JobMutationHandler(
 
     private bool IsLeased(long seq) => runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased;
 
+    private FamilyWait GetFamilyWait(long seq) =>
+        runs.TryGetSlot(seq, out var slot) ? lookup.GetFamilyWait(in runs[slot]) : FamilyWait.None;
+
     /// <summary>Removes a waiting run from the wheel or its ready list. Returns its row slot.</summary>
     private int DequeueWaitingRun(long seq)
     {
@@ -219,7 +242,8 @@ internal sealed partial class JobMutationHandler(
     }
 
     /// <summary>Requeues a dead job, as if it were resubmitted under its old ID.</summary>
-    private ResultCode Requeue(long seq, long dueMs, bool isDelay, bool allowDuplicateRun, bool startsOver)
+    private ResultCode Requeue(
+        long seq, long dueMs, bool isDelay, bool allowDuplicateRun, bool startsOver, bool ignoresQuotas = false)
     {
         var isFinished = history.TryFindOutcome(seq, out var outcome);
         Invariant.Holds(isFinished);
@@ -228,7 +252,7 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.AlreadyFinished;
         }
 
-        if (outcome.State == RunState.Unknown && !allowDuplicateRun)
+        if ((outcome.State == RunState.Unknown && !allowDuplicateRun) || families.IsLeftBehind(seq))
         {
             return ResultCode.InvalidState;
         }
@@ -240,7 +264,7 @@ internal sealed partial class JobMutationHandler(
 
         var job = lookup.GetJobRecord(seq);
         var ns = queues.GetNamespace(job.NamespaceId);
-        var capacity = ns.CheckJobQuota(job.Spec.SizeBytesLog2);
+        var capacity = ignoresQuotas ? ResultCode.Done : ns.CheckJobQuota(job.Spec.SizeBytesLog2);
         // The jobs behind a blocking job may fill the quota, and only this requeue lets them finish.
         if (capacity != ResultCode.Done && outcome.RetentionHours != RetentionRules.NeverExpiresHours)
         {
@@ -273,10 +297,13 @@ internal sealed partial class JobMutationHandler(
         }
 
         // From here on the requeue cannot fail.
-        savedStates.OnRequeued(seq, startsOver);
+        families.OnRequeued(seq, job.NamespaceId, startsOver);
         waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), TargetStatus.Pending);
-        var slot = Requeue(in job, in outcome, queue, dueMs, policy);
-        runs.EditRow(slot).DueClockEra = GetDueClockEra(dueMs, isDelay);
+        var isParked = families.TryReopen(seq, dueMs);
+        var slot = Requeue(in job, in outcome, queue, isParked ? Ticket.MaxDue : dueMs, policy);
+        ref var changed = ref runs.EditRow(slot);
+        changed.DueClockEra = GetDueClockEra(dueMs, isDelay);
+        changed.FirstDueMs = isParked ? entry.ClockMs : changed.FirstDueMs;
         return ResultCode.Done;
     }
 

@@ -14,7 +14,9 @@ internal sealed partial class RunLookup(
     RunHistory history,
     ClockRewinder clockRewinder,
     BatchTable batches,
-    WaitTable waits)
+    WaitTable waits,
+    SavedStateTable savedStates,
+    ClaimTable claims)
 {
     /// <summary>
     /// Resolves a client's job ID to a sequence number. May succeed even if the job is already past its retention.
@@ -252,6 +254,7 @@ internal sealed partial class RunLookup(
             MayHaveRunTwice = row.MayHaveRunTwice,
             LostWorkerCount = row.LostWorkerCount,
             IsSuspended = row.State == RunState.Scheduled && waits.FindSuspension(row.Seq) is { HasEnded: false },
+            FamilyWait = GetFamilyWait(in row),
             BlockedByRunSeq = isParked && runs.KeyTakeovers.TryFindByNewerRun(row.Seq, out var takeover)
                 && takeover.NewerMustWait
                 ? takeover.OlderRunSeq

@@ -19,6 +19,7 @@ internal sealed partial class RunTransitions
             ? delayMs
             : RunBackoff.ComputeDelayMs(entry.HashKey, row.Seq, row.AttemptCount, policy);
         if (row.AttemptCount >= policy.EffectiveMaxAttempts
+            || savedStates.Find(row.Seq)?.EarlierFailureCount + row.AttemptCount >= Limits.MaxFailuresPerJob
             || ExceedsMaxAge(in row, policy, waitMs)
             || IsNextOccurrenceBeforeRetry(row.Seq, policy, waitMs))
         {
@@ -116,7 +117,7 @@ internal sealed partial class RunTransitions
     }
 
     /// <summary>Revokes the fencing token, so that all further acks from the worker are rejected.</summary>
-    private void RevokeFencingToken(int slot)
+    public void RevokeFencingToken(int slot)
     {
         ref var changed = ref runs.EditRow(slot);
         changed.LeaseToken = 0;

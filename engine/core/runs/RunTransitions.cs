@@ -14,7 +14,9 @@ internal sealed partial class RunTransitions(
     ScheduleRuns scheduleRuns,
     BatchTable batches,
     KeySettingsTable keySettings,
-    WaitTable waits)
+    WaitTable waits,
+    SavedStateTable savedStates,
+    ClaimTable claims)
 {
     /// <summary>
     /// Marks a run as live. For a plain run this only sets a bit. Other runs also get a row for the options that do not
@@ -56,13 +58,14 @@ internal sealed partial class RunTransitions(
     }
 
     /// <summary>
-    /// Lets a new follow-up go first if its key is blocked by its dead parent, or by a job of the batch that finished.
+    /// Lets a new follow-up go first if its key is blocked by its dead predecessor, or by a job of the batch that
+    /// finished.
     /// </summary>
     public void LetFollowUpBypassBlocker(QueueState queue, long seq, FollowUp followUp)
     {
         var blocking = ready.FindBlockingRun(queue, seq);
-        var parent = followUp.IsForBatch ? batches.FindByJob(blocking)?.Number : blocking;
-        if (blocking != 0 && parent == followUp.ParentSeq && !followUp.IsOnSuccess)
+        var predecessor = followUp.IsForBatch ? batches.FindByJob(blocking)?.Number : blocking;
+        if (blocking != 0 && predecessor == followUp.ParentSeq && !followUp.IsOnSuccess)
         {
             ready.LetFollowUpBypass(seq, blocking);
         }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Buffers.Text;
+using System.Text;
 using Sched.Wheel;
 
 namespace Sched.Engine;
@@ -90,13 +91,16 @@ public static class JobIds
         return FormatDerivedId(SipHash.Hash128(key, message));
     }
 
-    /// <summary>A child's ID. It is deterministic, so that a repeated attempt finds its children.</summary>
-    internal static byte[] CreateChildId(HashKey key, long parentSeq, int generation, ReadOnlySpan<byte> name)
+    /// <summary>A child's ID. It is deterministic, so that it does not depend on the attempt.</summary>
+    internal static byte[] CreateChildId(HashKey key, long parentSeq, int generation, string group, int index)
     {
         Span<byte> prefix = stackalloc byte[MaxHashPrefixBytes];
         BinaryPrimitives.WriteInt64LittleEndian(prefix, parentSeq);
         BinaryPrimitives.WriteInt32LittleEndian(prefix[8..], generation);
         prefix[12] = ChildIdHashTag;
+        var name = new byte[sizeof(int) + Encoding.UTF8.GetByteCount(group)];
+        BinaryPrimitives.WriteInt32LittleEndian(name, index);
+        Encoding.UTF8.GetBytes(group, name.AsSpan(sizeof(int)));
         return FormatDerivedId(HashWithPrefix(key, prefix, name));
     }
 

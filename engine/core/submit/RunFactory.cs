@@ -10,7 +10,7 @@ internal sealed class RunFactory(
     QueueTable queues,
     ReadyRuns ready,
     WaitTable waits,
-    SavedStateTable savedStates,
+    FamilyTable families,
     RunTransitions transitions,
     UniqueKeys uniqueKeys,
     JobMutationHandler mutations)
@@ -23,7 +23,7 @@ internal sealed class RunFactory(
         NameKey key,
         int policy,
         in UniqueKeyClaim claim,
-        TargetView[] parents)
+        TargetView[] dependencies)
     {
         var job = new JobRecord
         {
@@ -52,15 +52,15 @@ internal sealed class RunFactory(
             });
         }
 
-        // Start the wait before any other job changes, so that it misses no change of a parent's status.
-        if (request.Parents is { Kind: var kind })
+        // Start the wait before any other job changes, so that it misses no change of a dependency's status.
+        if (request.Dependencies is { Kind: var kind })
         {
-            waits.Add(job.Seq, queue.NamespaceNumber, kind, parents);
+            waits.Add(job.Seq, queue.NamespaceNumber, kind, dependencies);
         }
 
-        if (request.ChildOf is { } lease)
+        if (request.Child is not null)
         {
-            savedStates.AddChild(lease.Seq, queue.NamespaceNumber, job.Seq);
+            families.AddChild(in request, in job);
         }
 
         if (claim.ReplacedJobSeq > 0)

@@ -14,7 +14,9 @@ internal sealed partial class SubmitHandler(
     BatchTable batches,
     VersionTable keyVersions,
     WaitTable waits,
-    SavedStateTable savedStates,
+    FamilyTable families,
+    ClaimTable claims,
+    AdmissionHandler admission,
     RunLookup lookup,
     UniqueKeys uniqueKeys,
     RunFactory runFactory)
@@ -54,8 +56,8 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.FollowUpGone);
         }
 
-        // The parent's batch, if any, already counted this follow-up when the parent finished. Below, either add the
-        // job to the batch or undo that count.
+        // The predecessor's batch, if any, already counted this follow-up when the predecessor finished. Below, either
+        // add the job to the batch or undo that count.
         var batch = followUp.IsForBatch ? null : batches.FindByJob(followUp.ParentSeq);
         var result = batch?.Stage == BatchStage.Cancelled
             ? new ItemResult(ResultCode.FollowUpGone)
@@ -91,9 +93,9 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.OutOfBounds);
         }
 
-        if (request.ChildOf is { } lease && !IsLeasedInNamespace(lease, ns))
+        if (request.Child is { } child && CheckPlaceInGroup(ns, in request, child) is { } misplaced)
         {
-            return new ItemResult(ResultCode.LeaseLost);
+            return misplaced;
         }
 
         var batch = request.BatchName.IsEmpty ? null : batches.Index.Find(ns.Number, request.BatchName.Span);
@@ -105,11 +107,8 @@ internal sealed partial class SubmitHandler(
             if (lookup.TryFindNameRecord(key, request.Id.Span, out var name)
                 && lookup.TryGetReservedResult(name.JobSeq, out var existing))
             {
-                var isSame = name.ContentHash == request.ContentHash
+                var isSame = name.ContentHash == request.ContentHash && request.Child is null
                     && (batch is null || batches.FindByJob(name.JobSeq) == batch);
-
-                // A handler that runs again need not repeat a child's content.
-                isSame |= request.ChildOf is not null;
                 if (isSame || !isSuperseded)
                 {
                     return existing with { Code = isSame ? ResultCode.Duplicate : ResultCode.JobIdReused };
@@ -140,7 +139,7 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.DueOutOfRange);
         }
 
-        if (ResolveParents(request.Parents, batch, out var parents) is not ResultCode.Done and var targetCode)
+        if (ResolveDependencies(request.Dependencies, batch, out var targets) is not ResultCode.Done and var targetCode)
         {
             return new ItemResult(targetCode);
         }
@@ -150,14 +149,20 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.WaitCycle);
         }
 
-        // Follow-ups skip the quota check, because a follow-up takes over the quota that its parent job used.
+        // A follow-up takes over the quota that its predecessor used, and a child's quota is reserved.
         var version = GetVersionStamp(ns, in request);
         var conflict = uniqueKeys.CheckConflict(ns.Number, request.Spec.Unique, out var claim);
-        if (request.SourceFollowUp is null
-            && CheckQuotas(ns, in request, in version, claim.ReplacedJobSeq, parents)
+        if (request is { SourceFollowUp: null, Child: null }
+            && CheckQuotas(ns, in request, in version, claim.ReplacedJobSeq, targets)
                 is not ResultCode.Done and var quotaCode)
         {
             return new ItemResult(quotaCode);
+        }
+
+        if (request.Child is not null && IsHeldUpByAncestor(
+            ns, in request, queueName, [conflict?.RunSeq ?? 0, claim.ReplacedJobSeq, claim.LeasedHolderSeq]))
+        {
+            return new ItemResult(ResultCode.WaitCycle);
         }
 
         OccurrenceRef? occurrence = null;
@@ -172,10 +177,10 @@ internal sealed partial class SubmitHandler(
             return rejection;
         }
 
-        if (request.HasParent
-            && CheckParentRules(ns.Number, in request, in claim, parents) is not ResultCode.Done and var parentCode)
+        if (targets.Length > 0
+            && CheckDependencyRules(ns.Number, in request, in claim, targets) is not ResultCode.Done and var waitCode)
         {
-            return new ItemResult(parentCode);
+            return new ItemResult(waitCode);
         }
 
         // A leased job that loses its key is replaced too, as soon as it returns to its queue.
@@ -187,12 +192,12 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.CommandRoleRequired);
         }
 
-        return AcceptJob(ns, in request, queueName, key, batch, occurrence, in claim, parents);
+        return AcceptJob(ns, in request, queueName, key, batch, occurrence, in claim, targets);
     }
 
     private ItemResult AcceptJob(
         NamespaceState ns, in NewJob request, string queueName, NameKey key, BatchState? batch,
-        OccurrenceRef? occurrence, in UniqueKeyClaim claim, TargetView[] parents)
+        OccurrenceRef? occurrence, in UniqueKeyClaim claim, TargetView[] targets)
     {
         var code = queues.FindOrCreateQueue(ns, queueName, out var queue);
         if (code != ResultCode.Done)
@@ -209,27 +214,27 @@ internal sealed partial class SubmitHandler(
         // From here on the item cannot fail.
         var (dueMs, version) = (entry.ResolveDueMs(request.DueMs, request.DueIsDelay), GetVersionStamp(ns, in request));
         keyVersions.RecordVersion(ns, in version, isSubmission: false);
-        if (request.SourceFollowUp is null)
+        if (request is { SourceFollowUp: null, Child: null })
         {
             ns.ChargeSubmitRate(entry.SteadyMs);
         }
 
         if (batch is null)
         {
-            return runFactory.CreateRuns(queues[queue], in request, occurrence, dueMs, key, policy, in claim, parents);
+            return runFactory.CreateRuns(queues[queue], in request, occurrence, dueMs, key, policy, in claim, targets);
         }
 
         // Count the new job in the batch before creating it. It may replace the batch's last unfinished job (same
         // unique key), and the batch must not complete at that moment.
         batches.AddExpectedJob(batch);
         var result = runFactory.CreateRuns(
-            queues[queue], in request, occurrence, dueMs, key, policy, in claim, parents);
+            queues[queue], in request, occurrence, dueMs, key, policy, in claim, targets);
         batches.AddJob(batch, result.RunSeq, queues[queue].Name, isFollowUp: false);
         return result;
     }
 
-    // A follow-up has no caller, and so no role. It may replace only the jobs of its parent's batch, for which the
-    // parent's submitter was authorized.
+    // A follow-up has no caller, and so no role. It may replace only the jobs of its predecessor's batch, for which
+    // the predecessor's submitter was authorized.
     private bool IsBatchProtected(BatchState? batch, FollowUp? follows) => follows is null
         ? entry.CommandRestrictions.ForbidsChangingBatch(batch)
         : batch is { CanStartCommandJob: true } && batch != batches.FindByJob(follows.ParentSeq);
@@ -245,9 +250,9 @@ internal sealed partial class SubmitHandler(
 
     // A job takes over the quota of the job that it replaces. That job has a unique key, and therefore an options row.
     private ResultCode CheckQuotas(
-        NamespaceState ns, in NewJob request, in VersionStamp version, long replaced, TargetView[] parents)
+        NamespaceState ns, in NewJob request, in VersionStamp version, long replaced, TargetView[] targets)
     {
-        var bytes = (1L << request.Spec.SizeBytesLog2) + GetWaitQuotaBytes(in request, parents)
+        var bytes = (1L << request.Spec.SizeBytesLog2) + (targets.Length > 0 ? waits.GetQuotaBytes(targets) : 0)
             + (keyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
         var code = !HasClusterCapacity(ns, 1) ? ResultCode.TooManyJobs
             : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)

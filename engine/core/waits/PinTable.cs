@@ -7,8 +7,8 @@ namespace Sched.Engine;
 /// or submitted it can run again. A pinned job counts toward the byte quota once, however many pins it has.
 /// </summary>
 /// <remarks>
-/// A holder's pins are released in groups. A group is a wait's number, or the negated
-/// <see cref="SavedStateView.Generation"/> for children. A group that was released is never used again.
+/// A holder's pins are released in groups. A group is a wait's number, and so is never used again.
+/// <see cref="FamilyTable"/> keeps the pins of children itself, and only counts them here.
 /// </remarks>
 internal sealed class PinTable(ApplyContext entry, QueueTable queues) : ISnapshotPart
 {
@@ -18,7 +18,7 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues) : ISnapsho
     private ImmutableSortedSet<(long Holder, long Group, long Seq, uint Namespace)> _pins = [];
     private ImmutableList<(long Holder, long Group)> _releasedGroups = [];
 
-    /// <summary>The number of pins, including released pins that have yet to be removed.</summary>
+    /// <summary>The number of waits' pins, including released pins that have yet to be removed.</summary>
     public int Count => _pins.Count;
 
     /// <summary>Whether released pins have yet to be removed.</summary>
@@ -37,7 +37,21 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues) : ISnapsho
         }
     }
 
-    /// <summary>Queues a group's pins for <see cref="ContinueReleasing"/>, because there may be thousands.</summary>
+    /// <summary>Counts a new pin of a job if the delta is 1, and a removed pin if it is -1.</summary>
+    public void AdjustPinCount(uint ns, long seq, int delta)
+    {
+        var old = _pinCountBySeq.GetValueOrDefault(seq);
+        if ((_pinCountBySeq[seq] = old + delta) == 0)
+        {
+            _pinCountBySeq.Remove(seq);
+        }
+
+        queues.GetNamespace(ns).ResumeBytes += (Math.Sign(old + delta) - Math.Sign(old)) * Limits.MaxResultBytes;
+    }
+
+    /// <summary>
+    /// Queues a group's pins for <see cref="ContinueReleasing"/>, because an entry may end many waits.
+    /// </summary>
     public void Release(long holder, long group)
     {
         if (FindFirstPin(holder, group) >= 0)
@@ -92,8 +106,7 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues) : ISnapsho
         Invariant.Holds(pin.Seq > 0);
         _pins = _pins.Add(pin);
         queues.GetNamespace(pin.Namespace).WaitReferenceCount++;
-        var count = _pinCountBySeq[pin.Seq] = _pinCountBySeq.GetValueOrDefault(pin.Seq) + 1;
-        queues.GetNamespace(pin.Namespace).ResumeBytes += count == 1 ? Limits.MaxResultBytes : 0;
+        AdjustPinCount(pin.Namespace, pin.Seq, 1);
     }
 
     private void Remove((long Holder, long Group, long Seq, uint Namespace) pin)
@@ -101,11 +114,7 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues) : ISnapsho
         _pins = _pins.Remove(pin);
         queues.GetNamespace(pin.Namespace).WaitReferenceCount--;
         entry.XorIntoStateHash(ComputeStateHash(pin.Holder, pin.Group, pin.Seq));
-        if (--_pinCountBySeq[pin.Seq] == 0)
-        {
-            _pinCountBySeq.Remove(pin.Seq);
-            queues.GetNamespace(pin.Namespace).ResumeBytes -= Limits.MaxResultBytes;
-        }
+        AdjustPinCount(pin.Namespace, pin.Seq, -1);
     }
 
     private static ulong ComputeStateHash(long holder, long group, long seq) =>

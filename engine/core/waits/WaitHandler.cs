@@ -47,7 +47,7 @@ internal sealed class WaitHandler(
         {
             transitions.Wake(slot, Math.Max(0, wait.NotBeforeSteadyMs - entry.SteadyMs));
         }
-        else if (WaitRules.FindCancellingParent(wait) is >= 0 and var position)
+        else if (WaitRules.FindCancellingDependency(wait) is >= 0 and var position)
         {
             transitions.FinishRun(slot, RunState.Cancelled, FormatReason(wait.Targets[position], position));
         }
@@ -57,11 +57,11 @@ internal sealed class WaitHandler(
         }
     }
 
-    // The engine does not know a parent's ID, so the reason refers to its position in the request.
-    private static byte[] FormatReason(TargetView parent, int position)
+    // The engine does not know a dependency's ID, so the reason refers to its position in the request.
+    private static byte[] FormatReason(TargetView dependency, int position)
     {
-        var name = parent.Target.IsBatch ? $"batch '{parent.BatchName}'" : $"after.jobs[{position}]";
-        var outcome = parent.Status switch
+        var name = dependency.Target.IsBatch ? $"batch '{dependency.BatchName}'" : $"after.jobs[{position}]";
+        var outcome = dependency.Status switch
         {
             TargetStatus.Cancelled => "was cancelled",
             TargetStatus.Expired => "expired",
@@ -69,6 +69,6 @@ internal sealed class WaitHandler(
             TargetStatus.Gone => "failed and is no longer retained",
             _ => "failed",
         };
-        return Encoding.UTF8.GetBytes($"Its parent {name} {outcome}.");
+        return Encoding.UTF8.GetBytes($"Its dependency {name} {outcome}.");
     }
 }

@@ -18,8 +18,8 @@ internal static class WaitRules
         ? Array.TrueForAll(wait.Targets, static each => each.Status == TargetStatus.Succeeded)
         : Array.TrueForAll(wait.Targets, static each => each.Status != TargetStatus.Pending);
 
-    /// <summary>The position of the first parent whose status cancels the dependent; -1 if there is none.</summary>
-    public static int FindCancellingParent(WaitView wait) => wait.Kind switch
+    /// <summary>The position of the first dependency whose status cancels the dependent; -1 if there is none.</summary>
+    public static int FindCancellingDependency(WaitView wait) => wait.Kind switch
     {
         WaitKind.WaitOnFailure => Array.FindIndex(wait.Targets, static each => IsLost(each.Status)),
         WaitKind.CancelOnFailure =>
@@ -27,9 +27,9 @@ internal static class WaitRules
         _ => -1,
     };
 
-    public static bool MustEnd(WaitView wait) => IsSatisfied(wait) || FindCancellingParent(wait) >= 0;
+    public static bool MustEnd(WaitView wait) => IsSatisfied(wait) || FindCancellingDependency(wait) >= 0;
 
-    /// <summary>Whether a dependent waits for a failed parent to be requeued.</summary>
+    /// <summary>Whether a dependent waits for a failed dependency to be requeued.</summary>
     public static bool IsBlocked(WaitView wait) => wait is { Kind: WaitKind.WaitOnFailure, HasEnded: false }
         && Array.Exists(wait.Targets, static each => each.Status == TargetStatus.Failed);
 

@@ -3,12 +3,12 @@ using System.Collections.Immutable;
 namespace Sched.Engine;
 
 /// <summary>
-/// The waits of all jobs that can run again: at most one for a job's parents, and one for its last suspension. Until a
-/// wait ends, its run is Scheduled and has a row. Only <see cref="WaitHandler"/> acts on a target's change.
+/// The waits of all jobs that can run again: at most one for a job's dependencies, and one for its last suspension.
+/// Until a wait ends, its run is Scheduled and has a row. Only <see cref="WaitHandler"/> acts on a target's change.
 /// </summary>
 internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, PinTable pins)
 {
-    private readonly SortedDictionary<long, WaitView> _parentsByRun = [];
+    private readonly SortedDictionary<long, WaitView> _dependenciesByRun = [];
     private readonly SortedDictionary<long, WaitView> _suspensionsByRun = [];
     private readonly SortedSet<(uint Namespace, long Number)> _numbersByNamespace = [];
     private readonly WaitIndex _index = new();
@@ -18,18 +18,18 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     private long _lastNumber;
     private long _targetCount;
 
-    /// <summary>The targets and pins of all namespaces.</summary>
+    /// <summary>The references of all namespaces.</summary>
     public long ReferenceCount => _targetCount + pins.Count;
 
     /// <summary>Called with a batch's number when <see cref="NamesBatch"/> may have changed.</summary>
     public Action<long>? OnBatchReferencesChanged { get; set; }
 
-    public WaitView? FindParents(long seq) => _parentsByRun.GetValueOrDefault(seq);
+    public WaitView? FindDependencies(long seq) => _dependenciesByRun.GetValueOrDefault(seq);
 
     public WaitView? FindSuspension(long seq) => _suspensionsByRun.GetValueOrDefault(seq);
 
-    /// <summary>Whether a job still waits for its parents.</summary>
-    public bool IsHeld(long seq) => FindParents(seq) is { HasEnded: false };
+    /// <summary>Whether a job still waits for its dependencies.</summary>
+    public bool IsHeld(long seq) => FindDependencies(seq) is { HasEnded: false };
 
     /// <summary>Whether a wait that has not ended has this target.</summary>
     public bool IsAwaited(WaitTarget target) => _index.FindFirst(target, 0, long.MaxValue) != 0;
@@ -38,7 +38,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     public bool NamesBatch(long number) => _index.NamesBatch(number);
 
     /// <summary>The time from which a run's maximum age counts: its due time, or the end of its last wait.</summary>
-    public long GetAgeStartMs(long seq, long firstDueMs) => (FindSuspension(seq) ?? FindParents(seq)) is { } wait
+    public long GetAgeStartMs(long seq, long firstDueMs) => (FindSuspension(seq) ?? FindDependencies(seq)) is { } wait
         ? Math.Max(firstDueMs, entry.ClockMs - (wait.HasEnded ? entry.SteadyMs - wait.EndedSteadyMs : 0))
         : firstDueMs;
 
@@ -53,19 +53,27 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
         ((long)targets.Length * Limits.QuotaBytesPerWaitTarget)
         + ((long)ListJobs(targets).Distinct().Count(seq => !pins.IsPinned(seq)) * Limits.MaxResultBytes);
 
+    /// <summary>The references that a wait for these targets holds.</summary>
+    public static int CountReferences(TargetView[] targets) => targets.Length + ListJobs(targets).Distinct().Count();
+
+    public int CountSuspensionReferences(long seq) => CountReferences(FindSuspension(seq)?.Targets ?? []);
+
     /// <summary>
-    /// Whether the limits allow a wait for these targets, which may be none, and a child's pin. Queued events count
-    /// too, because they can outlast their waits.
+    /// What counts toward the limit on references. Queued events do, because they can outlast their waits.
     /// </summary>
-    public bool HasCapacityFor(uint ns, TargetView[] targets, bool addsChild = false)
+    public (long InCluster, long InNamespace) CountUsage(uint ns) =>
+        (ReferenceCount + EventCount, queues.GetNamespace(ns).WaitReferenceCount + CountEvents(ns));
+
+    /// <summary>Whether the limits allow a wait for these targets.</summary>
+    public bool HasCapacityFor(uint ns, TargetView[] targets)
     {
-        var added = targets.Length + ListJobs(targets).Distinct().Count() + (addsChild ? 1 : 0);
-        return SharedCapacity.Allows(
-            Limits.MaxWaitReferences, ReferenceCount + EventCount,
-            queues.GetNamespace(ns).WaitReferenceCount + CountEvents(ns), added);
+        var (inCluster, inNamespace) = CountUsage(ns);
+        return SharedCapacity.Allows(Limits.MaxWaitReferences, inCluster, inNamespace, CountReferences(targets));
     }
 
-    /// <summary>Counts targets toward <see cref="Limits.MaxWaitReferences"/>.</summary>
+    /// <summary>
+    /// Counts targets, groups, children or reservations toward <see cref="Limits.MaxWaitReferences"/>.
+    /// </summary>
     public void AdjustReferenceCount(uint ns, long delta)
     {
         _targetCount += delta;
@@ -99,8 +107,8 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     }
 
     /// <summary>
-    /// Called when a run becomes due. Returns true if it must still wait for its parents. If it is suspended, this is
-    /// its timeout, which ends the suspension.
+    /// Called when a run becomes due. Returns true if it must still wait for its dependencies. If it is suspended, this
+    /// is its timeout, which ends the suspension.
     /// </summary>
     public bool HoldsDueRun(long seq)
     {
@@ -122,7 +130,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     /// <summary>Removes the waits of a job that cannot run again.</summary>
     public void Remove(long seq)
     {
-        Remove(FindParents(seq));
+        Remove(FindDependencies(seq));
         RemoveSuspension(seq);
     }
 
@@ -163,7 +171,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     private void Store(WaitView? old, WaitView? current)
     {
         var wait = (current ?? old)!;
-        var byRun = wait.Kind == WaitKind.Suspension ? _suspensionsByRun : _parentsByRun;
+        var byRun = wait.Kind == WaitKind.Suspension ? _suspensionsByRun : _dependenciesByRun;
         if (current is null)
         {
             _waitsByNumber = _waitsByNumber.Remove(wait.Number);

@@ -5,21 +5,21 @@ namespace Sched.Engine;
 /// <param name="IsBatch">Whether it is a batch. A schedule run and its batch have the same number.</param>
 public readonly record struct WaitTarget(long Seq, bool IsBatch);
 
-/// <summary>The parents of a new job.</summary>
+/// <summary>The dependencies of a new job.</summary>
 /// <param name="Targets">1 to <see cref="Limits.MaxWaitTargets"/> targets: the jobs, and then the batches.</param>
-/// <param name="Kind">What a parent's failure means. It cannot be <see cref="WaitKind.Suspension"/>.</param>
-public sealed record Parents(WaitTarget[] Targets, WaitKind Kind);
+/// <param name="Kind">What a dependency's failure means. It cannot be <see cref="WaitKind.Suspension"/>.</param>
+public sealed record Dependencies(WaitTarget[] Targets, WaitKind Kind);
 
 /// <summary>Why a job waits, and what ends the wait. The values are persisted; 1 to 3 are also the API's.</summary>
 public enum WaitKind : byte
 {
-    /// <summary>A dependent that is cancelled only once a parent can no longer succeed.</summary>
+    /// <summary>A dependent that is cancelled only once a dependency can no longer succeed.</summary>
     WaitOnFailure = 1,
 
-    /// <summary>A dependent that is cancelled as soon as a parent finishes without succeeding.</summary>
+    /// <summary>A dependent that is cancelled as soon as a dependency finishes without succeeding.</summary>
     CancelOnFailure = 2,
 
-    /// <summary>A dependent that runs once all its parents have finished.</summary>
+    /// <summary>A dependent that runs once all its dependencies have finished.</summary>
     RunOnFailure = 3,
 
     /// <summary>A suspended job, which starts again once all its targets have finished, or at its timeout.</summary>

@@ -1,6 +1,6 @@
 namespace Sched.Engine;
 
-/// <summary>A job's wait for its parents, or one of its suspensions. Immutable.</summary>
+/// <summary>A job's wait for its dependencies, or one of its suspensions. Immutable.</summary>
 /// <param name="Number">Numbers the cluster's waits in the order of their start, from 1.</param>
 /// <param name="RunSeq">The job that waits.</param>
 /// <param name="NamespaceNumber">The namespace of the job and its targets.</param>
@@ -44,7 +44,7 @@ public sealed record WaitView(long Number, long RunSeq, uint NamespaceNumber, Wa
 /// <param name="Status">The status that the wait has last seen.</param>
 public readonly record struct TargetView(WaitTarget Target, string BatchName, TargetStatus Status);
 
-/// <summary>The dependents of one namespace that wait for a failed parent to be requeued.</summary>
+/// <summary>The dependents of one namespace that wait for a failed dependency to be requeued.</summary>
 /// <param name="NamespaceNumber">The namespace.</param>
 /// <param name="Count">The number of these dependents.</param>
 /// <param name="FirstRunSeq">The oldest of them.</param>

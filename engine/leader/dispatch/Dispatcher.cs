@@ -100,13 +100,15 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             }
         }
 
-        foreach (var command in applied.Entry.Commands)
+        for (var i = 0; i < applied.Entry.Commands.Length; i++)
         {
-            MarkSessionNotFull(command switch
+            MarkSessionNotFull(applied.Entry.Commands[i] switch
             {
                 AckRuns ack => ack.Session,
                 ReleaseRuns release => release.Session,
                 SaveState { Suspension: not null } suspend => suspend.Lease.Session,
+                SaveState save when applied.Results[i].Code == ResultCode.WaitsForCapacity => save.Lease.Session,
+                RunChildren parent when applied.Results[i].Code == ResultCode.Suspended => parent.Lease.Session,
                 _ => 0,
             });
         }

@@ -161,7 +161,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 
     private static int CountWaitTargets(Command command) => command switch
     {
-        SubmitJobs submit => submit.Jobs.Sum(static job => job.Parents?.Targets.Length ?? 0),
+        SubmitJobs submit => submit.Jobs.Sum(static job => job.Dependencies?.Targets.Length ?? 0),
         SaveState save => save.Suspension?.Targets.Length ?? 0,
         _ => 0,
     };

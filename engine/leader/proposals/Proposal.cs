@@ -196,8 +196,8 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         var bytes = submit.Queues.Sum(static name => name.Length);
         foreach (ref readonly var job in submit.Jobs.AsSpan())
         {
-            bytes += OverheadBytesPerJob + job.Id.Length + job.Spec.VariableFieldBytes
-                + (BytesPerWaitTarget * (job.Parents?.Targets.Length ?? 0));
+            bytes += OverheadBytesPerJob + job.Id.Length + job.Spec.VariableFieldBytes + (job.Child?.Group.Length ?? 0)
+                + (BytesPerWaitTarget * (job.Dependencies?.Targets.Length ?? 0));
         }
 
         return bytes;

@@ -2,10 +2,19 @@ using Sched.Engine;
 
 namespace Sched.Leader;
 
-/// <summary>Saves and suspensions, which streaming and polling workers both send as separate requests.</summary>
+/// <summary>Saves, suspensions and children, which streaming and polling workers send as separate requests.</summary>
 internal sealed partial class SessionTracker
 {
-    public async Task<Result> SaveStateAsync(SessionId id, SaveState save)
+    public Task<Result> SaveStateAsync(SessionId id, SaveState save) => ProposeForLeaseAsync(
+        id, save.Lease, lease => save with { Lease = lease },
+        code => code == ResultCode.WaitsForCapacity
+            || (save.Suspension is not null && code is ResultCode.Done or ResultCode.Duplicate));
+
+    public Task<Result> RunChildrenAsync(SessionId id, RunChildren request) => ProposeForLeaseAsync(
+        id, request.Lease, lease => request with { Lease = lease }, static code => code == ResultCode.Suspended);
+
+    private async Task<Result> ProposeForLeaseAsync(
+        SessionId id, LeaseRef lease, Func<LeaseRef, Command> createCommand, Predicate<ResultCode> endsLease)
     {
         // A closed session still has its number, so a repeated suspension is recognized after it has ended the session.
         var number = FindSessionNumber(id);
@@ -15,10 +24,10 @@ internal sealed partial class SessionTracker
         }
 
         var session = _sessions.GetValueOrDefault(number);
-        var result = (await ProposeAsync(session, save with { Lease = save.Lease with { Session = number } })).Result;
-        if (save.Suspension is not null && result.Code is ResultCode.Done or ResultCode.Duplicate)
+        var result = (await ProposeAsync(session, createCommand(lease with { Session = number }))).Result;
+        if (endsLease(result.Code))
         {
-            session?.RemoveLease(save.Lease.Token);
+            session?.RemoveLease(lease.Token);
             OnLeaseEnded(session);
         }
         else

@@ -11,7 +11,7 @@ internal static class CommandLayouts
     private static readonly CommandLayout[] PerCommand =
     [
         .. ClusterLayouts.All, .. QueueLayouts.All, .. JobLayouts.All, .. BatchLayouts.All, .. BulkLayouts.All,
-        .. LeaseLayouts.All, .. ScheduleLayouts.All, .. AlertLayouts.All,
+        .. LeaseLayouts.All, .. ScheduleLayouts.All, .. AlertLayouts.All, .. ChildLayouts.All,
     ];
 
     public static readonly CommandLayout[] All =

@@ -6,7 +6,7 @@ namespace Sched.Wire.Format;
 internal static class WaitLayouts
 {
     public static readonly LeaseRef BlankLease = new(0, 0, default);
-    public static readonly Parents BlankParents = new([], WaitKind.WaitOnFailure);
+    public static readonly Dependencies BlankDependencies = new([], WaitKind.WaitOnFailure);
     public static readonly Suspension BlankSuspension = new([], 0);
 
     public static LeaseRef SerializeLease(ref LayoutFields fields, LeaseRef lease) => new(
@@ -14,10 +14,10 @@ internal static class WaitLayouts
         fields.SerializeVarint(lease.Seq),
         new FencingToken(fields.SerializeFixed(lease.Token.Value)));
 
-    public static Parents SerializeParents(ref LayoutFields fields, Parents parents) => parents with
+    public static Dependencies SerializeDependencies(ref LayoutFields fields, Dependencies after) => after with
     {
-        Kind = fields.SerializeEnum(parents.Kind),
-        Targets = fields.SerializeList(parents.Targets, minItemBytes: 1, default(WaitTarget), SerializeTarget),
+        Kind = fields.SerializeEnum(after.Kind),
+        Targets = fields.SerializeList(after.Targets, minItemBytes: 1, default(WaitTarget), SerializeTarget),
     };
 
     public static Suspension SerializeSuspension(ref LayoutFields fields, Suspension suspension) => new(
@@ -26,6 +26,9 @@ internal static class WaitLayouts
     {
         MinMs = fields.SerializeVarint(suspension.MinMs),
     };
+
+    public static ResumeLimits SerializeLimits(ref LayoutFields fields, ResumeLimits limits) =>
+        new(fields.SerializeVarint(limits.SavedStates), fields.SerializeVarint(limits.WaitReferences));
 
     // One varint, whose lowest bit marks a batch.
     private static WaitTarget SerializeTarget(ref LayoutFields fields, WaitTarget target)

@@ -32,7 +32,7 @@ internal sealed partial class ReadyRuns
                 return true;
             }
 
-            var isShared = savedStates.HasState(ticket.Seq);
+            var isShared = savedStates.HasStateOrGroups(ticket.Seq);
             var subqueue = GetOrAddSkippedSubqueue(queue, isShared ? AllSessions : session.Number);
             if (isShared)
             {
@@ -125,7 +125,7 @@ internal sealed partial class ReadyRuns
 
     private bool MustSessionSkipRun(
         QueueState queue, SessionState session, bool readsSavedState, in Ticket ticket, long clockMs) =>
-        (!readsSavedState && savedStates.HasState(ticket.Seq))
+        (!readsSavedState && savedStates.HasStateOrGroups(ticket.Seq))
         || IsRetryForOtherSession(queue, session.Number, in ticket, clockMs)
         || (session.WorkerQuarantine.HasFailures
             && queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain).EffectiveMaxAttempts == 1

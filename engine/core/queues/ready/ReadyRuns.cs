@@ -73,8 +73,9 @@ internal sealed partial class ReadyRuns(
     }
 
     /// <summary>
-    /// Whether a due run is parked in the timing wheel with the maximum due time. It waits for its parents, or for an
-    /// older run with the same unique key. In the second case, a run with an ordered key waits in its line instead.
+    /// Whether a due run is parked in the timing wheel with the maximum due time. It waits for its dependencies, its
+    /// children, capacity, or an older run with the same unique key. In the last case, a run with an ordered key waits
+    /// in its line instead.
     /// </summary>
     public static bool IsParked(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.MaxDue;
 

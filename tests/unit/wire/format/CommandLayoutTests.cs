@@ -51,7 +51,7 @@ public sealed class CommandLayoutTests
             var isNew = CommandLayouts.Of(command).Tag > MaxInitialTag
                 || command is RequeueJobs { StartsOver: true } or StartBulkOperation { Change.Kind: BulkKind.StartOver }
                 || (command is SubmitJobs submit && submit.Jobs.Any(
-                    job => job.Parents is not null || job.ChildOf is not null || !job.Spec.After.IsEmpty))
+                    job => job.Dependencies is not null || job.Child is not null || !job.Spec.After.IsEmpty))
                 || (command is AckRuns ack && ack.Items.Any(item => item.AckType >= AckType.KeyRateLimited));
             Assert.Equal(isNew ? FeatureLevels.Version1 : FeatureLevels.Initial, command.MinFeatureLevel);
         });

@@ -83,6 +83,19 @@ public static class FormatGenerators
     private static readonly Gen<WaitTarget[]> Targets =
         Gen.ArrayOf(from seq in Long from isBatch in Bool select new WaitTarget(seq >> 1, isBatch));
 
+    private static readonly Gen<ResumeLimits> LoweredLimits =
+        from numbers in Long.Two() select new ResumeLimits(numbers.Item1, numbers.Item2);
+
+    private static readonly Gen<Command> RunChildren =
+        from lease in Lease
+        from name in Text
+        from count in Int
+        from hash in Bytes
+        from action in Gen.Elements(Enum.GetValues<ChildrenAction>())
+        from bytes in Long
+        from limits in LoweredLimits
+        select (Command)new RunChildren(lease, name, count, hash, action) { QuotaBytes = bytes, ResumeLimits = limits };
+
     private static readonly Gen<Command> SaveState =
         from lease in Lease
         from numbers in Long.Two()
@@ -90,9 +103,13 @@ public static class FormatGenerators
         from step in Text
         from targets in Targets
         from suspends in Bool
+        from withoutProgress in Bool
+        from limits in LoweredLimits
         select (Command)new SaveState(lease, numbers.Item1, state, step)
         {
             Suspension = suspends ? new Suspension(targets, numbers.Item2) : null,
+            WithoutProgress = withoutProgress,
+            ResumeLimits = limits,
         };
 
     private static readonly Gen<Command> SubmitJobs =
@@ -319,6 +336,11 @@ public static class FormatGenerators
         from session in UInt from slots in Int from jobs in Int from bytes in Long
             select (Command)new GrantResumableLeases(session, slots, jobs, bytes),
         SaveState,
+        RunChildren,
+        from numbers in Long.Two()
+            from stage in Gen.Elements(Enum.GetValues<GroupStage>())
+            from runs in Gen.ArrayOf(Long)
+            select (Command)new ChildStep(numbers.Item1, stage, numbers.Item2, runs),
         AckRuns,
         from session in UInt from runs in Gen.ArrayOf(Run) from started in Gen.ArrayOf(Token) from isPrefetched in Bool
             select (Command)new ReleaseRuns(session, runs) { Started = started, IsPrefetched = isPrefetched },
@@ -477,12 +499,15 @@ public static class FormatGenerators
         from targets in Targets
         from kind in Gen.Elements(Enum.GetValues<WaitKind>())
         from lease in Lease
+        from name in Text
+        from index in Int
+        from hasCommand in Bool
         from parts in Gen.Choose(0, 3)
         select job with
         {
             Spec = job.Spec with { After = after },
-            Parents = (parts & 1) == 0 ? null : new Parents(targets, kind),
-            ChildOf = (parts & 2) == 0 ? null : lease,
+            Dependencies = (parts & 1) == 0 ? null : new Dependencies(targets, kind),
+            Child = (parts & 2) == 0 ? null : new ChildRef(lease, name, index) { HasCommand = hasCommand },
         };
 
     private static Gen<Proposal> Proposal() =>

@@ -135,8 +135,13 @@ public sealed class GoldenTests
         { nameof(AckNotifications), "25 02 03 ac02" },
         { nameof(SetKeyOverride), "2d 0473686f70 046d61696c 026575 02 0a e807 03 05 ac02" },
         { nameof(SetPause), "2e 0473686f70 046d61696c 026575 02 0504030201000000 03776879 ac02" },
-        { nameof(SaveState), "31 09000000 4d f103000000000000 03 03726f77 046c6f6164 01 02 ac02 07 8827 e807" },
+        {
+            nameof(SaveState),
+            "31 09000000 4d f103000000000000 03 03726f77 046c6f6164 01 02 ac02 07 8827 e807 01 ac02 8827"
+        },
         { nameof(GrantResumableLeases), "32 09000000 10 8002 808040" },
+        { nameof(RunChildren), "34 09000000 4d f103000000000000 036f6372 ac02 020708 02 e807 ac02 8827" },
+        { nameof(ChildStep), "35 03 05 04 03 05 00 ac02" },
     };
 
     public static TheoryData<string, string> ExtendedCommands => new()
@@ -159,7 +164,7 @@ public sealed class GoldenTests
             nameof(SubmitJobs),
             """
             05 0473686f70 01046d61696c 01 30 0163 0000000000000000 00 00 04 40 026162 00
-            02 02 ac02 07 09000000 4d f103000000000000
+            02 02 ac02 07 09000000 4d f103000000000000 036f6372 ac02 01
             """
         },
         { nameof(RequeueJobs), "0e 0473686f70 01 076f726465722d31 03" },

@@ -255,6 +255,7 @@ public static class RecordGenerators
             ReplacedBySeq = session > 3 ? seq : 0,
             DurationMs = Math.Max(0, attempts),
             MayHaveRunTwice = attempts > 2,
+            HasChildren = attempts % 2 == 1,
             HasOnSuccess = session > 1,
             HasOnDead = attempts > 1,
             OnDeadOutcomeSeq = attempts > 3 ? seq : 0,

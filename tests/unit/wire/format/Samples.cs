@@ -131,6 +131,14 @@ internal static class Samples
     public static SaveState SaveState => new(Lease, 3, "row"u8.ToArray(), "load")
     {
         Suspension = new Suspension(Targets, 5_000),
+        WithoutProgress = true,
+        ResumeLimits = new ResumeLimits(300, 5_000),
+    };
+
+    public static RunChildren RunChildren => new(Lease, "ocr", 300, new byte[] { 7, 8 }, ChildrenAction.Resume)
+    {
+        QuotaBytes = 1_000,
+        ResumeLimits = new ResumeLimits(300, 5_000),
     };
 
     public static AckRuns AckRuns => new(9, new FencingToken(1_000), 10, new byte[] { 0xFF, 0x01 },
@@ -262,6 +270,7 @@ internal static class Samples
         ChangeAlerts, new SilenceAlert(AlertKey, IsSilenced: true),
         new AckNotifications([3, 300]),
         SetKeyOverride, SetPause, SaveState, new GrantResumableLeases(9, 16, 256, 1 << 20),
+        RunChildren, new ChildStep(3, GroupStage.Cancelling, 4, [5, 0, 300]),
     ];
 
     /// <summary>Commands of feature level 1 with the fields and values that level 2 adds.</summary>
@@ -285,8 +294,8 @@ internal static class Samples
             {
                 Id = "c"u8.ToArray(),
                 Spec = new JobSpec { After = "ab"u8.ToArray() },
-                Parents = new Parents(Targets, WaitKind.CancelOnFailure),
-                ChildOf = Lease,
+                Dependencies = new Dependencies(Targets, WaitKind.CancelOnFailure),
+                Child = new ChildRef(Lease, "ocr", 300) { HasCommand = true },
             },
         ]),
         RequeueJobs with { StartsOver = true },

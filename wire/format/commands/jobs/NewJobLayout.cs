@@ -5,7 +5,7 @@ namespace Sched.Wire.Format;
 
 /// <summary>
 /// Layout of a submitted job: <c>flags 1 | id | content hash 8 | queue varint | due ms varint | spec | follow-up? (seq
-/// varint | number varint | kind 1) | schedule? | batch? | parents? | parent's lease?</c>. With a UUID as the ID, this
+/// varint | number varint | kind 1) | schedule? | batch? | dependencies? | child?</c>. With a UUID as the ID, this
 /// takes 57 bytes plus the job body.
 /// </summary>
 internal static class NewJobLayout
@@ -17,9 +17,9 @@ internal static class NewJobLayout
     private const int IsFollowUp = 1 << 1;
     private const int IsOfSchedule = 1 << 2;
     private const int IsForBatch = 1 << 3;
-    private const int HasParents = 1 << 4;
+    private const int HasDependencies = 1 << 4;
     private const int IsChild = 1 << 5;
-    private const int FlagsInUse = DueIsDelay | IsFollowUp | IsOfSchedule | IsForBatch | HasParents | IsChild;
+    private const int FlagsInUse = DueIsDelay | IsFollowUp | IsOfSchedule | IsForBatch | HasDependencies | IsChild;
 
     public static void Write(IBufferWriter<byte> output, in NewJob job, int queues)
     {
@@ -28,7 +28,7 @@ internal static class NewJobLayout
 
         output.WriteByte((byte)((job.DueIsDelay ? DueIsDelay : 0) | (job.SourceFollowUp is null ? 0 : IsFollowUp)
             | (job.TriggeredScheduleName.IsEmpty ? 0 : IsOfSchedule) | (job.BatchName.IsEmpty ? 0 : IsForBatch)
-            | (job.Parents is null ? 0 : HasParents) | (job.ChildOf is null ? 0 : IsChild)));
+            | (job.Dependencies is null ? 0 : HasDependencies) | (job.Child is null ? 0 : IsChild)));
         output.WriteBytes(job.Id.Span);
         output.WriteUInt64(job.ContentHash);
         output.WriteVarint32(job.QueueIndex);
@@ -51,8 +51,8 @@ internal static class NewJobLayout
             output.WriteBytes(job.BatchName.Span);
         }
 
-        if (job.Parents is { } parents) { LayoutFields.Write(output, parents, WaitLayouts.SerializeParents); }
-        if (job.ChildOf is { } lease) { LayoutFields.Write(output, lease, WaitLayouts.SerializeLease); }
+        if (job.Dependencies is { } after) { LayoutFields.Write(output, after, WaitLayouts.SerializeDependencies); }
+        if (job.Child is { } child) { LayoutFields.Write(output, child, ChildLayouts.SerializeChild); }
     }
 
     public static NewJob Read(ref ByteReader input, int queues)
@@ -72,11 +72,11 @@ internal static class NewJobLayout
             SourceFollowUp = (flags & IsFollowUp) != 0 ? ReadFollowUp(ref input) : null,
             TriggeredScheduleName = (flags & IsOfSchedule) != 0 ? input.ReadBytes("schedule") : default,
             BatchName = (flags & IsForBatch) != 0 ? input.ReadBytes("batch") : default,
-            Parents = (flags & HasParents) != 0
-                ? LayoutFields.Read(ref input, WaitLayouts.BlankParents, WaitLayouts.SerializeParents)
+            Dependencies = (flags & HasDependencies) != 0
+                ? LayoutFields.Read(ref input, WaitLayouts.BlankDependencies, WaitLayouts.SerializeDependencies)
                 : null,
-            ChildOf = (flags & IsChild) != 0
-                ? LayoutFields.Read(ref input, WaitLayouts.BlankLease, WaitLayouts.SerializeLease)
+            Child = (flags & IsChild) != 0
+                ? LayoutFields.Read(ref input, ChildLayouts.BlankChild, ChildLayouts.SerializeChild)
                 : null,
         };
     }

@@ -1,0 +1,102 @@
+namespace Sched.Engine;
+
+/// <summary>A row for each namespace in which an unfinished job has or had precedence.</summary>
+internal sealed class PrecedenceTable(ApplyContext entry) : ISnapshotPart
+{
+    private readonly SortedDictionary<uint, PrecedenceView> _rows = [];
+    private readonly SortedSet<(long SteadyMs, uint Namespace)> _expiries = [];
+
+    /// <summary>
+    /// When the next job loses its precedence, in cluster time; <see cref="long.MaxValue"/> for never.
+    /// </summary>
+    public long NextExpiryMs => _expiries.Count == 0 ? long.MaxValue : _expiries.Min.SteadyMs + entry.ClockCorrectionMs;
+
+    public PrecedenceView Get(uint ns) => _rows.GetValueOrDefault(ns) ?? new PrecedenceView(ns, [], []);
+
+    public bool HasHolder(uint ns) => _rows.GetValueOrDefault(ns) is { HolderSeq: > 0 };
+
+    /// <summary>Whether no job has precedence, or a job on this path has.</summary>
+    public bool IsAvailableTo(uint ns, long[] path) => !HasHolder(ns) || path.Contains(_rows[ns].HolderSeq);
+
+    public void Grant(uint ns, long seq)
+    {
+        if (Get(ns) is var row && row.HolderSeq != seq)
+        {
+            Put(row with { Holders = [.. row.Holders, new PrecedenceHolder(seq, entry.SteadyMs)] });
+        }
+    }
+
+    /// <summary>Restarts the timeout of the holders on a job's path.</summary>
+    public void RecordActivity(uint ns, long[] path)
+    {
+        if (_rows.TryGetValue(ns, out var row) && Array.Exists(row.Holders, IsOutdated))
+        {
+            Put(row with
+            {
+                Holders = Array.ConvertAll(
+                    row.Holders, each => IsOutdated(each) ? each with { ActiveSteadyMs = entry.SteadyMs } : each),
+            });
+        }
+
+        bool IsOutdated(PrecedenceHolder holder) =>
+            holder.ActiveSteadyMs != entry.SteadyMs && path.Contains(holder.Seq);
+    }
+
+    /// <summary>Forgets a job that has finished or starts over.</summary>
+    public void Remove(uint ns, long seq)
+    {
+        if (_rows.TryGetValue(ns, out var row))
+        {
+            Remove(row, seq);
+        }
+    }
+
+    /// <summary>Takes precedence from the jobs whose families have been idle for too long.</summary>
+    public void RemoveExpired()
+    {
+        while (NextExpiryMs <= entry.ClockMs)
+        {
+            var row = _rows[_expiries.Min.Namespace];
+            Put(row with { Holders = row.Holders[..^1], Lapsed = [.. row.Lapsed.Union([row.HolderSeq])] });
+        }
+    }
+
+    public void SerializeFields(ref SnapshotFields fields) =>
+        fields.SerializeList(_rows.Values, new PrecedenceView(0, [], []), PrecedenceView.Serialize, Add);
+
+    private void Remove(PrecedenceView row, long seq)
+    {
+        if (row.Lapsed.Contains(seq) || Array.Exists(row.Holders, each => each.Seq == seq))
+        {
+            Put(row with
+            {
+                Holders = Array.FindAll(row.Holders, each => each.Seq != seq),
+                Lapsed = Array.FindAll(row.Lapsed, each => each != seq),
+            });
+        }
+    }
+
+    private void Put(PrecedenceView row)
+    {
+        if (_rows.Remove(row.NamespaceNumber, out var old))
+        {
+            _expiries.Remove((old.ExpiresSteadyMs, old.NamespaceNumber));
+            entry.XorIntoStateHash(old.ComputeStateHash());
+        }
+
+        if (row.Holders.Length + row.Lapsed.Length > 0)
+        {
+            Add(row);
+            entry.XorIntoStateHash(row.ComputeStateHash());
+        }
+    }
+
+    private void Add(PrecedenceView row)
+    {
+        _rows.Add(row.NamespaceNumber, row);
+        if (row.HolderSeq > 0)
+        {
+            _expiries.Add((row.ExpiresSteadyMs, row.NamespaceNumber));
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using System.Collections.Immutable;
+
+namespace Sched.Engine;
+
+/// <summary>The rows of children. Each pins its child, so that the store keeps the child's ID and result.</summary>
+internal sealed partial class FamilyTable
+{
+    private readonly SortedDictionary<long, ChildRow> _childrenBySeq = [];
+    private readonly SortedSet<(long Group, int Index)> _liveChildren = [];
+    private readonly SortedSet<(long Group, int Index)> _possiblyFailedChildren = [];
+
+    // Immutable, so that a snapshot copies nothing.
+    private ImmutableSortedDictionary<(long Group, int Index), ChildRow> _children =
+        ImmutableSortedDictionary<(long Group, int Index), ChildRow>.Empty;
+
+    /// <summary>The group of a child, while it belongs to the child's parent.</summary>
+    public ChildGroupView? FindGroupOf(long seq) =>
+        _childrenBySeq.TryGetValue(seq, out var child) && _groups[child.Group] is { IsAttached: true } group
+            ? group
+            : null;
+
+    /// <summary>Whether a job has succeeded as the child of a parent that can run again.</summary>
+    public bool IsResultNeeded(long seq) =>
+        FindGroupOf(seq) is not null && _childrenBySeq[seq].State == RunState.Succeeded;
+
+    public IEnumerable<ChildRow> ListChildren(ChildGroupView group, int firstIndex)
+    {
+        for (var index = firstIndex; _children.TryGetValue((group.Number, index), out var child); index++)
+        {
+            yield return child;
+        }
+    }
+
+    public IEnumerable<ChildRow> ListLiveChildren(ChildGroupView group) => ListChildren(_liveChildren, group);
+
+    public IEnumerable<ChildView> ListFailures(ChildGroupView group) => ListChildren(_possiblyFailedChildren, group)
+        .Select(child => child.ToView(group))
+        .Where(static child => child.State is not (RunState.None or RunState.Succeeded));
+
+    /// <summary>Adds a group's next child, which takes its part of the parent's reservation.</summary>
+    /// <param name="request">The child, which must have passed the checks of <see cref="ChildRef"/>.</param>
+    /// <param name="job">Its record.</param>
+    public void AddChild(in NewJob request, in JobRecord job)
+    {
+        var (child, bytes) = (request.Child!, request.ChildQuotaBytes);
+        var group = Find(child.Lease.Seq, child.Group)!;
+        var dueMs = job.DueMs > job.SubmittedMs ? job.DueMs : 0;
+        Replace(group, null, new ChildRow(group.Number, child.Index, job.Seq, dueMs, child.HasCommand));
+        Replace(
+            group, group with { Current = group.Current.Add(RunState.None, 1), UsedBytes = group.UsedBytes + bytes });
+        claims.DrawChild(group.ParentSeq, bytes);
+        if (savedStates.Find(group.ParentSeq) is { HasChildren: false } parent)
+        {
+            savedStates.Put(parent with { HasChildren = true });
+        }
+    }
+
+    private IEnumerable<ChildRow> ListChildren(SortedSet<(long Group, int Index)> index, ChildGroupView group) =>
+        index.GetViewBetween((group.Number, 0), (group.Number, int.MaxValue)).Select(key => _children[key]);
+
+    private void SetChildState(long seq, RunState state, ReadOnlySpan<byte> detail)
+    {
+        if (_childrenBySeq.TryGetValue(seq, out var child) && child.State != state)
+        {
+            var group = _groups[child.Group];
+            Replace(group, child, child.WithState(group, state, detail));
+            Replace(group, group with { Current = group.Current.Add(child.State, -1).Add(state, 1) });
+        }
+    }
+
+    // Null stands for a row that does not exist yet, or no longer exists.
+    private void Replace(ChildGroupView group, ChildRow? old, ChildRow? current)
+    {
+        Store(group, old, current);
+        entry.XorIntoStateHash((old?.ComputeStateHash() ?? 0) ^ (current?.ComputeStateHash() ?? 0));
+    }
+
+    private void Store(ChildGroupView group, ChildRow? old, ChildRow? current)
+    {
+        var child = (current ?? old)!;
+        var key = (child.Group, child.Index);
+        if (current is null)
+        {
+            _children = _children.Remove(key);
+            _childrenBySeq.Remove(child.Seq);
+        }
+        else
+        {
+            _children = _children.SetItem(key, child);
+            _childrenBySeq[child.Seq] = child;
+        }
+
+        SetMember(_liveChildren, key, current is { State: RunState.None });
+        SetMember(_possiblyFailedChildren, key, current is { MayHaveFailed: true });
+        if (old is null || current is null)
+        {
+            var sign = old is null ? 1 : -1;
+            pins.AdjustPinCount(group.NamespaceNumber, child.Seq, sign);
+            waits.AdjustReferenceCount(group.NamespaceNumber, sign * Limits.ReferencesPerChild);
+        }
+    }
+}
