@@ -12,10 +12,13 @@ namespace Sched.Tests.Model;
 /// <param name="FindPauses">
 /// Returns the pauses of a namespace, queue and fairness key. The empty key is the whole queue.
 /// </param>
+/// <param name="FindGroup">Returns a group of children by its number; null if it was dropped.</param>
+/// <param name="FindClaim">See <see cref="CapacityQueries.FindClaim"/>.</param>
 public readonly record struct EngineFacts(
     long ClockMs, long WheelTimeMs, long NextDueMs, Func<long, RunState> FindState, Func<long, bool> HasDeadPayload,
     Func<long, ScheduleView?> FindSchedule, Func<string, long, int, IReadOnlyList<AuditRow>> ListAudit,
-    Func<string, string, string, PauseView[]> FindPauses)
+    Func<string, string, string, PauseView[]> FindPauses, Func<long, ChildGroupView?> FindGroup,
+    Func<long, CapacityClaim?> FindClaim)
 {
     public static EngineFacts Of(JobEngine engine)
     {
@@ -23,7 +26,8 @@ public readonly record struct EngineFacts(
         return new EngineFacts(
             engine.Clock.NowMs, engine.Clock.WheelTimeMs, engine.DueRunQueries.NextDueMs,
             seq => engine.Runs.Find(seq)?.State ?? RunState.None, engine.History.HasDeadPayload, engine.Schedules.Find,
-            engine.Cluster.ListAuditEvents, (ns, queue, key) => ListPauses(engine, ns, queue, key));
+            engine.Cluster.ListAuditEvents, (ns, queue, key) => ListPauses(engine, ns, queue, key),
+            engine.Families.FindGroup, engine.Capacity.FindClaim);
     }
 
     private static PauseView[] ListPauses(JobEngine engine, string ns, string queue, string key) =>

@@ -28,6 +28,7 @@ public sealed class ReferenceModel
     private readonly GrantRules _grants;
     private readonly AckRules _acks;
     private readonly SaveRules _saves;
+    private readonly ChildrenRules _children;
     private readonly SettleRules _waits;
     private readonly RecordRules _records;
     private readonly AuditRules _audit;
@@ -36,7 +37,8 @@ public sealed class ReferenceModel
     public ReferenceModel(IJobStore store)
     {
         _bootstrap = new BootstrapRules(_state);
-        _submits = new SubmitRules(_state);
+        var admission = new AdmissionRules(_state);
+        _submits = new SubmitRules(_state, admission);
         _cancels = new CancelRules(_state);
         _changes = new ChangeRules(_state);
         _bulk = new BulkRules(_state, _changes, _cancels);
@@ -52,8 +54,9 @@ public sealed class ReferenceModel
         _sessions = new SessionRules(_state);
         _grants = new GrantRules(_state);
         _acks = new AckRules(_state);
-        _saves = new SaveRules(_state);
-        _waits = new SettleRules(_state, store);
+        _saves = new SaveRules(_state, admission);
+        _children = new ChildrenRules(_state, admission, _changes, _cancels);
+        _waits = new SettleRules(_state, store, _children, admission);
         _audit = new AuditRules(_state, _bulk);
     }
 
@@ -118,7 +121,7 @@ public sealed class ReferenceModel
         var whole = command is SubmitBlock block ? block.Split() : command;
         var count = result.Items.Length;
         var isAllowed = _state.FeatureLevel >= FeatureLevels.Version1
-            && whole is SubmitJobs or JobListCommand or CancelByKey or BulkStep
+            && whole is SubmitJobs or JobListCommand or CancelByKey or BulkStep or ChildStep
             && count < whole.CountItems() && (count > 0 || !isFirst);
         return !isAllowed ? throw new ModelMismatchException($"It must not be cut short after {count} items.")
             : count > 0 ? whole.Slice(..count)
@@ -140,6 +143,7 @@ public sealed class ReferenceModel
         if (_bootstrap.Permits(command, result))
         {
             Dispatch(command, result, effects, in facts);
+            _waits.EndCommand(command, facts);
             _records.NumberOutcomes();
         }
     }
@@ -226,6 +230,12 @@ public sealed class ReferenceModel
                 break;
             case SaveState save:
                 _saves.Check(save, result);
+                break;
+            case RunChildren group:
+                _children.Check(group, result);
+                break;
+            case ChildStep step:
+                _children.Check(step, result, effects);
                 break;
             default:
                 throw new ModelMismatchException("The reference model does not support this command.");

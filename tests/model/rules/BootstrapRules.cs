@@ -251,7 +251,9 @@ internal sealed class BootstrapRules(ModelState state)
         if (isEmpty)
         {
             state.Namespaces.Remove(delete.Name);
-            state.Waits.Holders.Where(run => run.Queue.Namespace == delete.Name).ToList().ForEach(state.Waits.Forget);
+            state.Waits.Holders.Where(run => run.Queue.Namespace == delete.Name).ToList().ForEach(state.Forget);
+            state.Groups.FindAll(group => group.Parent.Queue.Space == space)
+                .ForEach(static group => group.Enter(GroupStage.Dropping));
             state.RemoveBatches(batch => batch.Namespace == delete.Name);
             space.IsDeleted = true;
         }

@@ -110,6 +110,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
 
         Expect.Code(result, ResultCode.Done);
         bulk.Steps++;
+        state.LacksCommandRole = bulk.Start.Restrictions.LacksCommandRole;
         var changed = 0;
         var deferred = Array.ConvertAll(result.Items, static item => item.RunSeq);
         if (deferred.Length > 0

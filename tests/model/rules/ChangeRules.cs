@@ -72,22 +72,31 @@ internal sealed class ChangeRules(ModelState state)
             return ResultCode.InvalidState;
         }
 
-        if (run.HasFailed || (startsOver && (run.HasSavedState || run.Saved?.Children.Count > 0)))
+        if (run.HasFailed || (startsOver && (run.HasStateOrGroups || state.FamilyWaitOf(run) != FamilyWait.None)))
         {
             run.HasFailed = false;
             run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.RateLimitedReturns = 0;
-            state.Waits.NoteRequeue(run, startsOver);
+            (run.Token, run.AckType) = startsOver ? default : (run.Token, run.AckType);
+            state.NoteRequeue(run, startsOver);
             PutAt(run, dueMs, isDelay: true);
         }
 
         return ResultCode.Done;
     }
 
+    /// <summary>Requeues a dead child regardless of the quotas. If that is rejected, the child stays dead.</summary>
+    /// <param name="child">The child.</param>
+    /// <param name="dueMs">The due time of its parent's requeue; 0 if that was immediate.</param>
+    public void RequeueWithParent(ModelRun child, long dueMs) => RequeueFinished(
+        child, Math.Max(dueMs, state.ClockMs), isDelay: dueMs == 0, acceptsDoubleRun: false, startsOver: false,
+        needsQuota: false);
+
     public ResultCode Delete(ModelRun run)
     {
         switch (run.State)
         {
             case RunState.Leased:
+            case RunState.Succeeded when run.Parent is not null:
                 return ResultCode.InvalidState;
             case var _ when !state.Exists(run):
                 // Only a pin keeps the job, so its retention does not start again.
@@ -110,7 +119,7 @@ internal sealed class ChangeRules(ModelState state)
 
     private ResultCode Reschedule(ModelRun run, long dueMs, RescheduleJobs change)
     {
-        if (run.State == RunState.Leased)
+        if (run.State == RunState.Leased || state.FamilyWaitOf(run) is FamilyWait.Children or FamilyWait.Capacity)
         {
             return ResultCode.InvalidState;
         }
@@ -152,20 +161,22 @@ internal sealed class ChangeRules(ModelState state)
         return ResultCode.Done;
     }
 
-    private ResultCode RequeueFinished(ModelRun run, long dueMs, bool isDelay, bool acceptsDoubleRun, bool startsOver)
+    private ResultCode RequeueFinished(
+        ModelRun run, long dueMs, bool isDelay, bool acceptsDoubleRun, bool startsOver, bool needsQuota = true)
     {
         if (run.State is not (RunState.Dead or RunState.Unknown))
         {
             return ResultCode.AlreadyFinished;
         }
 
-        if (run.State == RunState.Unknown && !acceptsDoubleRun)
+        if ((run.State == RunState.Unknown && !acceptsDoubleRun) || run.Group?.Stage == GroupStage.Passed
+            || run.IsBeingCancelled)
         {
             return ResultCode.InvalidState;
         }
 
         var capacity = state.Namespaces[run.Queue.Namespace].CapacityFor(run.Spec, state);
-        if (capacity != ResultCode.Done && !run.IsBlocking)
+        if (capacity != ResultCode.Done && needsQuota && !run.IsBlocking)
         {
             return capacity;
         }
@@ -194,7 +205,7 @@ internal sealed class ChangeRules(ModelState state)
             ModelState.Rehome(run, queue);
         }
 
-        state.Waits.NoteRequeue(run, startsOver);
+        state.NoteRequeue(run, startsOver);
         Revive(run, owner, dueMs, isDelay);
         return ResultCode.Done;
     }
@@ -224,13 +235,32 @@ internal sealed class ChangeRules(ModelState state)
         run.MayHaveStarted = true;
         run.LeasedMs = 0;
         run.Holder = 0;
-        PutAt(run, dueMs, isDelay);
+        if (run.Saved?.UncaughtGroup is { Stage: GroupStage.Finished } group)
+        {
+            Reopen(group, dueMs);
+        }
+        else
+        {
+            PutAt(run, dueMs, isDelay);
+        }
+
         state.Keys.Take(run);
         state.ReportStatus(run);
         if (run.Batch is { } joined)
         {
             state.ReportStatus(joined);
         }
+    }
+
+    // The parent waits for the group again, and its due time applies to the children.
+    private void Reopen(ModelGroup group, long dueMs)
+    {
+        var parent = group.Parent;
+        group.Enter(GroupStage.Requeuing);
+        group.Reopening = (dueMs > state.ClockMs ? dueMs : 0, state.LacksCommandRole);
+        (parent.Saved!.AwaitedGroup, parent.Saved.UncaughtGroup) = (group, null);
+        PutAt(parent, ModelRun.HeldMs, isDelay: false);
+        parent.FirstDueMs = state.ClockMs;
     }
 
     // Copies the last lease to the attempt history before the run's outcome record is removed.

@@ -51,7 +51,7 @@ internal sealed class QuarantineRules(ModelState state)
     /// <summary>True if the run must not be granted to this session and should be left for another one.</summary>
     public bool MustPass(ModelSession session, ModelRun run) =>
         IsRetryForAnother(session, run) || (StartsOnce(run) && MayNotRisk(session, run.Queue))
-        || (run.HasSavedState && !session.ReadsSavedState);
+        || (run.HasStateOrGroups && !session.ReadsSavedState);
 
     /// <summary>
     /// Marks the runs that the engine may have skipped when granting to this session. The model no longer knows their

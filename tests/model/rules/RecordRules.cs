@@ -204,6 +204,7 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
             && outcome.ExpiresMs == (run.IsBlocking ? long.MaxValue : ModelState.ExpiresMs(run))
             && outcome.RetentionHours == (run.IsBlocking ? ushort.MaxValue : run.KeptHours)
             && outcome.IsDeleted == run.IsDeleted
+            && outcome.HasChildren == run.HasChildren
             && outcome.ReplacedBySeq == run.ReplacedBy
             && outcome.MayHaveRunTwice == run.MayHaveRunTwice
             && outcome.ResultOrError.Span.SequenceEqual(run.Detail.Span);

@@ -152,6 +152,16 @@ internal sealed class ReturnTransitions(ModelState state)
         Wait(run, timeoutMs);
     }
 
+    /// <summary>Suspends the run without a timeout, until <see cref="Resume"/>.</summary>
+    public void Park(ModelRun run) => Suspend(run, ModelRun.HeldMs - state.ClockMs);
+
+    /// <summary>Ends a wait for children or capacity, which does not count toward the run's maximum age.</summary>
+    public void Resume(ModelRun run)
+    {
+        run.FirstDueMs = state.ClockMs;
+        Return(run);
+    }
+
     /// <summary>Ends a suspension before its timeout.</summary>
     public void Wake(ModelRun run, long waitMs)
     {
@@ -217,6 +227,6 @@ internal sealed class ReturnTransitions(ModelState state)
 
     private bool IsTooOld(ModelRun run, long waitMs) =>
         run.Policy.MaxAgeMs > 0 && state.ClockMs + waitMs > run.FirstDueMs + run.Policy.MaxAgeMs
-        && ((run.Suspension ?? run.Parents) is not { } wait
+        && ((run.Suspension ?? run.Dependencies) is not { } wait
             || state.SteadyMs + waitMs > wait.EndedMs + run.Policy.MaxAgeMs);
 }

@@ -5,7 +5,7 @@ namespace Sched.Tests.Model;
 /// <summary>
 /// Rules for saving state and suspending: only the current lease may save, and a save never replaces a later one.
 /// </summary>
-internal sealed class SaveRules(ModelState state)
+internal sealed class SaveRules(ModelState state, AdmissionRules admission)
 {
     private readonly ReturnTransitions _moves = new(state);
 
@@ -15,11 +15,14 @@ internal sealed class SaveRules(ModelState state)
         var code = !IsInBounds(save) ? ResultCode.OutOfBounds
             : run is not null ? RejectionOf(save, run)
             : IsRepeatedSuspension(save) ? ResultCode.Duplicate
+            : state.FamilyWaitAfter(save.Lease) == FamilyWait.Capacity ? ResultCode.WaitsForCapacity
             : ResultCode.LeaseLost;
+        var isCancelling = run is { IsCancelling: true };
+        code = code == ResultCode.Done && !AdmitOrSuspend(save, run!, result.Code) ? ResultCode.WaitsForCapacity : code;
         Expect.Code(result, code);
-        if (code is ResultCode.Done or ResultCode.Duplicate)
+        if (code is ResultCode.Done or ResultCode.Duplicate or ResultCode.WaitsForCapacity)
         {
-            Expect.Number(result.ReturnValue, run is { IsCancelling: true } ? 1 : 0, "The cancelling flag");
+            Expect.Number(result.ReturnValue, isCancelling ? 1 : 0, "The cancelling flag");
         }
 
         if (code == ResultCode.Done)
@@ -52,16 +55,15 @@ internal sealed class SaveRules(ModelState state)
             return save.Suspension is null ? ResultCode.Duplicate : ResultCode.InvalidState;
         }
 
-        var targets = save.Suspension?.Targets ?? [];
-        if (targets.Length > 0 && RejectionOf(targets, run) is not ResultCode.Done and var rejection)
-        {
-            return rejection;
-        }
+        return save.Suspension is { Targets: var targets } ? RejectionOf(targets, run) : ResultCode.Done;
+    }
 
-        var bytes = (run.HasSavedState ? 0 : Limits.MaxSavedStateBytes) + state.BytesFor(targets);
-        return !state.Waits.HasCapacityForSavedState(run) ? ResultCode.TooManySavedStates
-            : bytes > 0 ? state.Namespaces[run.Queue.Namespace].CapacityFor(jobs: null, bytes, state)
-            : ResultCode.Done;
+    // Only a first save and a suspension need capacity.
+    private bool AdmitOrSuspend(SaveState save, ModelRun run, ResultCode actual)
+    {
+        var need = new CapacityNeed(0, 0, ModelWaits.ReferencesOf(save.Suspension?.Targets ?? []));
+        return (run.Saved is not null && save.Suspension is null)
+            || admission.AdmitOrSuspend(new ModelClaim(run.Path, need, save.ResumeLimits), actual == ResultCode.Done);
     }
 
     private ResultCode RejectionOf(WaitTarget[] targets, ModelRun run) =>
@@ -76,8 +78,16 @@ internal sealed class SaveRules(ModelState state)
 
     private void Save(SaveState save, ModelRun run)
     {
-        var saved = state.Waits.EditSavedState(run);
+        var saved = run.Saved!;
+        if (save is { WithoutProgress: false, Suspension: null }
+            && !save.State.Span.SequenceEqual((saved.LastSave?.State ?? default).Span))
+        {
+            ModelState.NoteProgress(run);
+        }
+
         saved.LastSave = save with { State = save.State.ToArray() };
+        ModelState.MovePastFinishedGroups(run);
+        ModelState.PrecedenceOf(run).NoteActivity(run.Path, state.SteadyMs);
         if (save.Suspension is not { } suspension)
         {
             return;

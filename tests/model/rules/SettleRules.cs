@@ -4,9 +4,9 @@ namespace Sched.Tests.Model;
 
 /// <summary>
 /// Rules for ending waits. At the end of a log entry, the waits see the changes of their targets in order, and their
-/// runs are released, cancelled or woken.
+/// runs are released, cancelled or woken. Then groups of children finish, and waiting runs are admitted.
 /// </summary>
-internal sealed class SettleRules(ModelState state, IJobStore store)
+internal sealed class SettleRules(ModelState state, IJobStore store, ChildrenRules children, AdmissionRules admission)
 {
     private readonly ReturnTransitions _moves = new(state);
 
@@ -23,6 +23,17 @@ internal sealed class SettleRules(ModelState state, IJobStore store)
         }
     }
 
+    /// <summary>
+    /// Frees the saved states and groups of the dead runs that a command has purged. The engine purges when time
+    /// advances, and when another run of the queue finishes.
+    /// </summary>
+    public void EndCommand(Command command, in EngineFacts facts)
+    {
+        var runs = state.Waits.Holders.Where(run => run.Saved is not null
+            && (command is AdvanceTime || state.Finished.Exists(finished => finished.Queue == run.Queue)));
+        Array.ForEach(FindPurged(runs, facts.HasDeadPayload), state.Forget);
+    }
+
     public void Settle(in EngineFacts facts)
     {
         state.BeginSettling();
@@ -31,7 +42,7 @@ internal sealed class SettleRules(ModelState state, IJobStore store)
         foreach (var run in FindPurged(state.Waits.Holders.Union(awaited), facts.HasDeadPayload))
         {
             state.ReportStatus(run);
-            state.Waits.Forget(run);
+            state.Forget(run);
         }
 
         for (var updates = 0; state.Waits.Changes is [var change, ..];)
@@ -50,7 +61,10 @@ internal sealed class SettleRules(ModelState state, IJobStore store)
             }
         }
 
+        children.Settle(facts.FindGroup);
         state.Waits.EndEntry();
+        state.Waits.Uncounted.Clear();
+        admission.Settle(facts.FindClaim);
     }
 
     // The dead runs whose retention has ended, and whose payloads the engine has purged by the end of this entry.
@@ -75,7 +89,7 @@ internal sealed class SettleRules(ModelState state, IJobStore store)
         }
     }
 
-    // If one command finishes several parents, the engine chooses which of them the reason names.
+    // If one command finishes several dependencies, the engine chooses which of them the reason names.
     private ReadOnlyMemory<byte> ReadReason(ModelWait wait)
     {
         var outcome = new OutcomeRecord[1];

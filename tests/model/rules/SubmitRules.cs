@@ -7,7 +7,7 @@ namespace Sched.Tests.Model;
 /// Rules for submits: a repeated ID creates no second job, and no job overtakes an earlier job of its key that a limit
 /// rejected.
 /// </summary>
-internal sealed partial class SubmitRules(ModelState state)
+internal sealed partial class SubmitRules(ModelState state, AdmissionRules admission)
 {
     // Due times are 40-bit millisecond values.
     private const long MaxDueMs = (1L << 40) - 2;
@@ -39,8 +39,8 @@ internal sealed partial class SubmitRules(ModelState state)
             }
 
             // A follow-up job joins the batch of the job that triggered it.
-            var parent = owed.Kind is FollowUpKind.OnSuccess or FollowUpKind.OnDead ? state.Runs[owed.ParentSeq] : null;
-            var batch = parent?.Batch;
+            var predecessor = owed.IsForBatch ? null : state.Runs[owed.ParentSeq];
+            var batch = predecessor?.Batch;
             if (batch is { IsCancelled: true })
             {
                 Expect.Answer(itemResult, ResultCode.FollowUpGone, null, $"item {i}");
@@ -51,7 +51,7 @@ internal sealed partial class SubmitRules(ModelState state)
                 CheckItem(space, spec, submit.Queues[spec.QueueIndex], batch, itemResult, $"item {i}", records);
             }
 
-            if (batch is not null && batch.AwaitsFollowUpOf.Remove(parent!) && itemResult.Code != ResultCode.Done)
+            if (batch is not null && batch.AwaitsFollowUpOf.Remove(predecessor!) && itemResult.Code != ResultCode.Done)
             {
                 var isHarmless = itemResult.Code is ResultCode.FollowUpGone or ResultCode.Duplicate
                     or ResultCode.ReturnedExisting;
@@ -85,9 +85,14 @@ internal sealed partial class SubmitRules(ModelState state)
         ModelNamespace? space, NewJob spec, string queueName, ModelBatch? batch, ItemResult result, string about,
         RecordRules records, ResultCode? earlier = null)
     {
-        if (space is null || HasLostParentLease(space, spec))
+        if (space is null)
         {
-            Expect.Answer(result, space is null ? ResultCode.NamespaceNotFound : ResultCode.LeaseLost, null, about);
+            Expect.Answer(result, ResultCode.NamespaceNotFound, null, about);
+            return;
+        }
+
+        if (spec.Child is not null && !CheckIsNextChild(space, spec, result, about))
+        {
             return;
         }
 
@@ -106,22 +111,26 @@ internal sealed partial class SubmitRules(ModelState state)
         }
 
         var dueMs = spec.DueIsDelay ? state.ClockMs + spec.DueMs : spec.DueMs;
-        var code = earlier ?? (dueMs > MaxDueMs ? ResultCode.DueOutOfRange : CheckParents(spec, batch));
-        code = code == ResultCode.Done && IsBehindWaiterOfBatch(space, spec, queueName, batch)
-            ? ResultCode.WaitCycle
-            : code;
-        code = code == ResultCode.Done && spec.SourceFollowUp is null ? RejectionOf(space, spec, result) : code;
+        var code = earlier ?? (dueMs > MaxDueMs ? ResultCode.DueOutOfRange : CheckDependencies(spec, batch));
+        code = code == ResultCode.Done ? RejectionOf(space, spec, queueName, batch, result.Code) : code;
         if (code != ResultCode.Done)
         {
             Expect.Answer(result, code, null, about);
             return;
         }
 
-        if (!TryFindSchedule(space, spec, result, about, out var schedule))
+        if (TryFindSchedule(space, spec, result, about, out var schedule))
         {
-            return;
+            CheckClaims(space, spec, queueName, result, about, (queue, last) =>
+                Accept(space, queue, spec, id, dueMs, schedule, last, batch), records);
         }
+    }
 
+    // Checks whether the job gets its unique key, its wait references and its queue, and then accepts it.
+    private void CheckClaims(
+        ModelNamespace space, NewJob spec, string queueName, ItemResult result, string about,
+        Func<ModelQueue, ModelRun?, ModelRun> accept, RecordRules records)
+    {
         var last = state.Keys.HolderOf(space.Name, spec.Spec.Unique);
         if (last is not null && RejectionOf(spec.Spec.Unique!, last) is { } rejection)
         {
@@ -129,35 +138,34 @@ internal sealed partial class SubmitRules(ModelState state)
             return;
         }
 
-        code = CheckKeyAndChildLimits(space, spec, last);
+        var code = TakesKeyFromDependency(space, spec) ? ResultCode.WaitCycle : AdmitDependencies(spec, result.Code);
         if (code != ResultCode.Done || space.FindOrCreate(queueName, state) is not { } queue)
         {
             Expect.Answer(result, code == ResultCode.Done ? space.WhyNoQueue : code, null, about);
             return;
         }
 
-        if (spec.SourceFollowUp is null && !space.Submits.TryTake(state.SteadyMs))
+        if (spec is { SourceFollowUp: null, Child: null } && !space.Submits.TryTake(state.SteadyMs))
         {
             throw new ModelMismatchException(
                 $"{about} was accepted, but more jobs were submitted than the namespace allows.");
         }
 
-        var run = Accept(space, queue, spec, id, dueMs, schedule, last, batch);
+        var run = accept(queue, last);
         Place(run, result.State);
         records.Submitted(run);
         space.Versions.Record(VersionOf(spec), state.SteadyMs);
         Expect.Answer(result, ResultCode.Done, run, about);
-        Expect.Number(result.DueMs, dueMs, $"The due time of {about}");
+        Expect.Number(result.DueMs, run.DueMs, $"The due time of {about}");
     }
 
-    // Returns the result for a job whose ID or version was used before; null for any other job. For a child, the first
-    // content wins.
+    // Returns the result for a job whose ID or version was used before; null for any other job.
     private (ResultCode Code, ModelRun? Old)? RepetitionOf(
         ModelNamespace space, NewJob spec, string id, ModelBatch? batch)
     {
         var old = space.RunsById.GetValueOrDefault(id);
         old = old is not null && state.IsReserved(old) ? old : null;
-        var isSame = old is not null && (old.Spec.ContentHash == spec.ContentHash || spec.ChildOf is not null)
+        var isSame = old is not null && old.Spec.ContentHash == spec.ContentHash && spec.Child is null
             && (spec.BatchName.IsEmpty || batch is null || old.Batch == batch);
         return isSame ? (ResultCode.Duplicate, old)
             : space.Versions.IsSuperseded(VersionOf(spec)) ? (ResultCode.Superseded, null)
@@ -168,12 +176,16 @@ internal sealed partial class SubmitRules(ModelState state)
     private static ModelVersion VersionOf(NewJob spec) =>
         spec.Spec.Unique is { } rule ? ModelVersion.OfKey(rule.Key, rule.Version, rule.Owner) : default;
 
-    // Returns the expected quota result for a job. If a submit rate limit is set, the model trusts the engine's rate
-    // limit errors, because the engine rounds rates down and may reject a job exactly at the limit.
-    private ResultCode RejectionOf(ModelNamespace space, NewJob spec, ItemResult result) =>
-        result.Code == ResultCode.SubmitQuota && space.Submits.Rule.IsSet
-            ? ResultCode.SubmitQuota
-            : space.CapacityFor(spec, state, VersionOf(spec), ReplacedBy(space, spec), WaitBytesOf(spec));
+    // Returns the result of the checks for cycles and quotas. If a submit rate limit is set, the model trusts the
+    // engine's rate limit errors, because the engine rounds rates down and may reject a job exactly at the limit.
+    private ResultCode RejectionOf(
+        ModelNamespace space, NewJob spec, string queueName, ModelBatch? batch, ResultCode actual) =>
+        IsBehindWaiterOfBatch(space, spec, queueName, batch) ? ResultCode.WaitCycle
+        : spec.Child is not null && IsHeldUpByAncestor(space, spec, queueName, actual) ? ResultCode.WaitCycle
+        : spec.Child is not null || spec.SourceFollowUp is not null ? ResultCode.Done
+        : actual == ResultCode.SubmitQuota && space.Submits.Rule.IsSet ? ResultCode.SubmitQuota
+        : space.CapacityFor(
+            spec, state, VersionOf(spec), ReplacedBy(space, spec), state.BytesFor(spec.Dependencies?.Targets ?? []));
 
     private ModelRun? ReplacedBy(ModelNamespace space, NewJob spec) =>
         state.Keys.HolderOf(space.Name, spec.Spec.Unique) is { IsWaiting: true } last
@@ -275,7 +287,16 @@ internal sealed partial class SubmitRules(ModelState state)
         space.RunsById[run.Id] = run;
         state.Keys.Take(run);
         queue.Order.NoteSubmitted(run);
-        LinkToParents(run);
+        if (spec.Dependencies is { } dependencies)
+        {
+            state.AddWait(state.CreateWait(run, dependencies.Kind, dependencies.Targets));
+        }
+
+        if (spec.Child is not null)
+        {
+            AddToGroup(run);
+        }
+
         return run;
     }
 
@@ -283,10 +304,10 @@ internal sealed partial class SubmitRules(ModelState state)
     {
         if (run.DueMs > state.ClockMs)
         {
-            run.WasTouched = run.IsWaitingForParents;
+            run.WasTouched = run.IsWaitingForDependencies;
             state.Schedule(run, run.DueMs);
         }
-        else if (!run.IsWaitingForParents && state.PassesThroughWheel(run, actual))
+        else if (!run.IsWaitingForDependencies && state.PassesThroughWheel(run, actual))
         {
             (run.WasTouched, run.DelayEra) = (true, state.Era);
             state.Schedule(run, state.ClockMs);

@@ -21,6 +21,7 @@ internal sealed class ModelNamespace(string name)
     public SortedDictionary<string, long> SetOwners { get; } = new(StringComparer.Ordinal);
     public ModelWork Work { get; } = new();
     public ModelVersions Versions { get; } = new();
+    public ModelPrecedence Precedence { get; } = new();
 
     public NamespaceLimits Limits { get; private set; } = new(
         Queues: 10_000, Schedules: 100_000, Jobs: 1_000_000_000, PayloadBytes: 1L << 46, SubmitsPerSecond: 0,
@@ -121,6 +122,15 @@ internal sealed class ModelNamespace(string name)
             return ResultCode.Done;
         }
 
+        var used = UsageOf(state);
+        return used.Jobs + jobs > times * Limits.Jobs ? ResultCode.JobQuota
+            : used.Bytes + bytes > times * Limits.PayloadBytes ? ResultCode.PayloadQuota
+            : ResultCode.Done;
+    }
+
+    /// <summary>What counts toward the job and byte quotas.</summary>
+    public (long Jobs, long Bytes) UsageOf(ModelState state)
+    {
         long[] sizes =
         [
             .. state.Runs.Values.Where(run => run.IsLive && run.Queue.Namespace == Name)
@@ -129,10 +139,11 @@ internal sealed class ModelNamespace(string name)
                 .SelectMany(batch => state.FollowUpsOf(batch).Select(batch.BytesOf)),
         ];
         var definitions = state.Schedules.Values.Where(each => each.Namespace == Name).Sum(each => BytesOf(each.Spec));
-        var usedBytes = sizes.Sum() + definitions + Versions.Bytes + state.Waits.BytesIn(Name);
-        return sizes.Length + jobs > times * Limits.Jobs ? ResultCode.JobQuota
-            : usedBytes + bytes > times * Limits.PayloadBytes ? ResultCode.PayloadQuota
-            : ResultCode.Done;
+        CapacityNeed[] reserved = [.. state.ReservationsIn(Name)];
+        return (
+            sizes.Length + reserved.Sum(static need => need.Jobs),
+            sizes.Sum() + reserved.Sum(static need => need.Bytes) + definitions + Versions.Bytes
+                + state.Waits.BytesIn(Name));
     }
 
     /// <summary>Whether the namespace is above twice its job or byte quota.</summary>
@@ -144,9 +155,9 @@ internal sealed class ModelNamespace(string name)
     public static long BytesOf(ScheduleSpec schedule) =>
         schedule.Job.Spec.VariableFieldBytes + schedule.Definition.Length;
 
+    public static long BytesOf(NewJob job) =>
+        Math.Max(1, BitOperations.RoundUpToPowerOf2((uint)job.Spec.VariableFieldBytes));
+
     private bool IsFullFor(ModelVersion version, int times) => Versions.BytesFor(version) > 0
         && Versions.Count >= times * (Limits.Jobs == 1_000_000_000 ? 10_000_000 : 100 * Limits.Jobs);
-
-    private static long BytesOf(NewJob job) =>
-        Math.Max(1, BitOperations.RoundUpToPowerOf2((uint)job.Spec.VariableFieldBytes));
 }

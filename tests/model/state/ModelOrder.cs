@@ -28,6 +28,9 @@ internal sealed class ModelOrder(ModelQueue queue)
 
     public bool IsPassing(ModelRun run) => _passing.Contains(run);
 
+    /// <summary>Whether a follow-up goes before this run.</summary>
+    public bool IsPassed(ModelRun run) => _passing.Exists(each => each.Key == run.Key);
+
     public void NoteSubmitted(ModelRun run)
     {
         if (_started.GetValueOrDefault(run.Key) is { IsLive: false } blocking && run.Spec.SourceFollowUp is { } cause

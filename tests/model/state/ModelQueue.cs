@@ -14,6 +14,7 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
     // each key one run per turn.
     private long _meanRunUs = 100_000;
 
+    public ModelNamespace Space => space;
     public string Namespace { get; } = space.Name;
     public string Name { get; } = name;
     public RunPolicy Defaults { get; set; } = RunPolicy.Default;

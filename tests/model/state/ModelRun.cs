@@ -137,15 +137,26 @@ internal sealed class ModelRun
     /// <summary>The batch that the run belongs to.</summary>
     public ModelBatch? Batch { get; set; }
 
-    public ModelWait? Parents { get; set; }
+    public ModelWait? Dependencies { get; set; }
 
     /// <summary>The current or last suspension.</summary>
     public ModelWait? Suspension { get; set; }
 
     public ModelSavedState? Saved { get; set; }
 
+    /// <summary>The group of a child, until that group is dropped.</summary>
+    public ModelGroup? Group { get; set; }
+
+    public bool HasChildren { get; set; }
+
+    /// <summary>The last lease since the run's progress that ended because the cluster rejected children.</summary>
+    public (FencingToken Token, long DelayMs)? LastRetry { get; set; }
+
     public long LeasedMs { get; set; }
     public ReadOnlyMemory<byte> Detail { get; set; }
+
+    /// <summary>The <see cref="Detail"/> of the last outcome, which a parent still sees after a deletion.</summary>
+    public ReadOnlyMemory<byte> FinalDetail { get; set; }
 
     /// <summary>How long the last handler ran, if the worker reported it or the run belongs to a schedule.</summary>
     public int RunMs { get; set; }
@@ -191,11 +202,21 @@ internal sealed class ModelRun
     public bool IsWaiting => State is RunState.Scheduled or RunState.Ready;
 
     public WaitTarget AsTarget => new(Seq, IsBatch: false);
-    public bool IsWaitingForParents => Parents is { HasEnded: false };
+    public bool IsWaitingForDependencies => Dependencies is { HasEnded: false };
     public bool HasSavedState => Saved?.LastSave is not null;
     public bool HasSavedInLease => Saved?.LastSave?.Lease.Token == Token;
+    public bool HasStateOrGroups => HasSavedState || Saved?.Groups.Count > 0;
 
-    /// <summary>True if the run is due but waits for its parents, or for an older run with its unique key.</summary>
+    /// <summary>Null unless the run is a child, and its group still belongs to its parent.</summary>
+    public ModelRun? Parent => Group is { IsAttached: true } ? Group.Parent : null;
+
+    /// <summary>The run's ancestors from the root, and then the run.</summary>
+    public ModelRun[] Path => Saved?.Path ?? [.. Parent?.Path ?? [], this];
+
+    public bool IsBeingCancelled =>
+        IsCancelling || Group?.Stage == GroupStage.Cancelling || Parent is { IsBeingCancelled: true };
+
+    /// <summary>True if the run waits only for its dependencies, children, capacity or unique key.</summary>
     public bool IsPaused => State == RunState.Scheduled && WaitsUntilMs == HeldMs;
 
     /// <summary>
@@ -224,12 +245,15 @@ internal sealed class ModelRun
     public bool IsPlain => Spec.Spec is { Policy: null, Unique: null, Key.IsEmpty: true, StartDeadlineMs: 0 }
         && Spec.Spec.OnSuccess.IsEmpty && Spec.Spec.OnDead.IsEmpty && Spec.Spec.After.IsEmpty && Schedule is null;
 
-    public bool HasAttemptsLeft => !IsAtMostOnce && Attempts < Policy.MaxAttempts;
+    public bool HasAttemptsLeft =>
+        !IsAtMostOnce && Attempts < Policy.MaxAttempts && (Saved?.EarlierFailures ?? 0) + Attempts < 1_000;
 
     /// <summary>The smallest n for which 2^n is at least the size of the payload.</summary>
     public int SizeClass => _sizeClass ??= Enumerable.Range(0, 32).First(n => 1L << n >= Spec.Spec.VariableFieldBytes);
 
     public long Bytes => 1L << SizeClass;
+
+    public ModelGroup? FindGroup(string name) => Saved?.Groups.Find(group => group.Request.Name == name);
 
     public bool IsSeenAs(RunState state) => state == State || (MayBeReady && state == RunState.Ready);
 

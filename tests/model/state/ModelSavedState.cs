@@ -2,9 +2,12 @@ using Sched.Engine;
 
 namespace Sched.Tests.Model;
 
-/// <summary>What a run keeps between attempts: its last save, and its children.</summary>
-internal sealed class ModelSavedState
+/// <summary>What a run keeps between attempts: its last save, and its groups of children.</summary>
+/// <param name="path">The run's ancestors when it was first admitted, and then the run.</param>
+internal sealed class ModelSavedState(ModelRun[] path)
 {
+    public ModelRun[] Path => path;
+
     /// <summary>Null before the first save, and after the run has started over.</summary>
     public SaveState? LastSave { get; set; }
 
@@ -12,7 +15,15 @@ internal sealed class ModelSavedState
     public FencingToken SuspendToken { get; set; }
 
     public int Suspensions { get; set; }
-    public List<ModelRun> Children { get; } = [];
+
+    /// <summary>The failures before the run's last progress.</summary>
+    public int EarlierFailures { get; set; }
+
+    public List<ModelGroup> Groups { get; } = [];
+    public ModelGroup? AwaitedGroup { get; set; }
+
+    /// <summary>The group whose failure the handler has not caught.</summary>
+    public ModelGroup? UncaughtGroup { get; set; }
 
     /// <summary>How often the run has started over.</summary>
     public int Generation { get; init; }

@@ -1,11 +1,11 @@
 namespace Sched.Tests.Model;
 
-/// <summary>Runs that wait for their parents, or for an older run with the same unique key.</summary>
+/// <summary>Runs that wait for their dependencies, or for an older run with the same unique key.</summary>
 internal sealed partial class ModelState
 {
     // A run with an ordered key waits for an older run in its line instead.
     private bool MustHoldBack(ModelRun run) =>
-        run.IsWaitingForParents || (Keys.AwaitedBy(run) is not null && !run.Queue.Order.AppliesTo(run));
+        run.IsWaitingForDependencies || (Keys.AwaitedBy(run) is not null && !run.Queue.Order.AppliesTo(run));
 
     // Like the engine, the model blocks a due run by setting a due time beyond the maximum.
     private void HoldBack(ModelRun run)

@@ -20,7 +20,7 @@ internal sealed partial class ModelState
     public ModelWait CreateWait(ModelRun run, WaitKind kind, WaitTarget[] targets, long minMs = 0) =>
         new(run, kind, targets, Array.ConvertAll(targets, StatusOf)) { NotBeforeMs = SteadyMs + minMs };
 
-    public void AddWait(ModelWait wait) => Waits.Add(wait, JobsAmong(wait.Targets), SteadyMs);
+    public void AddWait(ModelWait wait) => Waits.Add(wait, JobsAmong(wait.Targets.Distinct()), SteadyMs);
 
     /// <summary>Reports a run's status to its waiters. Call this after it has finished or was requeued.</summary>
     public void ReportStatus(ModelRun run) => Waits.NoteChange(run.AsTarget, StatusOf(run));
@@ -74,7 +74,7 @@ internal sealed partial class ModelState
         ReportStatus(run);
         if (!run.KeepsPayload)
         {
-            Waits.Forget(run);
+            Forget(run);
         }
     }
 

@@ -143,8 +143,11 @@ internal sealed partial class ModelState
     public static long ExpiresMs(ModelRun run) =>
         run.EndedMs + (long)TimeSpan.FromHours(run.KeptHours).TotalMilliseconds;
 
-    public void BeginCommand(Command command) =>
+    public void BeginCommand(Command command)
+    {
         (_orderOfCommand, CheckedSeq) = (++_order, command.Restrictions.MaxAuthorizedSeq ?? long.MaxValue);
+        LacksCommandRole = command.Restrictions.LacksCommandRole;
+    }
 
     /// <summary>The current command does not apply to jobs, batches and revisions with a higher number.</summary>
     public long CheckedSeq { get; private set; }
@@ -341,6 +344,7 @@ internal sealed partial class ModelState
             : failed;
         (run.End, run.Detail, run.ReplacedBy) = (end, detail, replacedBy?.Seq ?? 0);
         Finished.Add(run);
+        NoteFinishForFamily(run);
         NoteFinishForWaits(run);
         if (run.Queue.IsNamespaceDeleted || opened is not null)
         {

@@ -2,7 +2,7 @@ using Sched.Engine;
 
 namespace Sched.Tests.Model;
 
-/// <summary>The parents of a dependent, or the targets of a suspension.</summary>
+/// <summary>The dependencies of a dependent, or the targets of a suspension.</summary>
 internal sealed class ModelWait(ModelRun run, WaitKind kind, WaitTarget[] targets, TargetStatus[] statuses)
 {
     public ModelRun Run => run;

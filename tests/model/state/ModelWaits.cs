@@ -16,7 +16,7 @@ internal sealed class ModelWaits
     /// <summary>The waits that have not ended, oldest first.</summary>
     public IReadOnlyList<ModelWait> Unended => _unended;
 
-    /// <summary>The runs that have a wait, saved state or children.</summary>
+    /// <summary>The runs that have a wait or saved state.</summary>
     public HashSet<ModelRun> Holders { get; } = [];
 
     /// <summary>Holders whose quota bytes the engine may have freed by the time of the current command.</summary>
@@ -40,8 +40,18 @@ internal sealed class ModelWaits
 
         return (_pins.Keys.Count(IsInNamespace) * BytesPerPin) + Holders.Except(Uncounted).Where(IsInNamespace).Sum(
             static run => (run.HasSavedState ? Limits.MaxSavedStateBytes : 0)
-                + (((run.Parents?.Targets.Count ?? 0) + (run.Suspension?.Targets.Count ?? 0)) * BytesPerTarget));
+                + (((run.Dependencies?.Targets.Count ?? 0) + (run.Suspension?.Targets.Count ?? 0)) * BytesPerTarget));
     }
+
+    /// <summary>The references of a wait: one for each target, and a pin for each job.</summary>
+    public static long ReferencesOf(WaitTarget[] targets) =>
+        targets.Length + targets.Distinct().Count(static target => !target.IsBatch);
+
+    /// <summary>A namespace's targets, pins and queued changes.</summary>
+    public long ReferencesIn(string space) =>
+        _pinsByWait.Keys.Where(wait => wait.Run.Queue.Namespace == space).Sum(static wait => wait.Targets.Count)
+        + _pins.Where(pin => pin.Key.Queue.Namespace == space).Sum(static pin => pin.Value)
+        + Changes.Count(change => change.Waits[0].Run.Queue.Namespace == space);
 
     /// <summary>What a wait for this many targets, among them these jobs, adds to the byte quota.</summary>
     public long BytesFor(int targets, IEnumerable<ModelRun> jobs) =>
@@ -57,7 +67,7 @@ internal sealed class ModelWaits
         }
         else
         {
-            wait.Run.Parents = wait;
+            wait.Run.Dependencies = wait;
         }
 
         Holders.Add(wait.Run);
@@ -106,25 +116,17 @@ internal sealed class ModelWaits
         bool IsMergeable(ModelChange change) => change.Target == target && !change.IsForNewWait;
     }
 
-    /// <summary>Returns a run's saved state, which is created if it has none.</summary>
-    public ModelSavedState EditSavedState(ModelRun run)
+    /// <summary>Gives the last run of a path a saved state, unless it has one.</summary>
+    public void AddSavedState(ModelRun[] path)
     {
-        Holders.Add(run);
-        return run.Saved ??= new ModelSavedState();
+        Holders.Add(path[^1]);
+        path[^1].Saved ??= new ModelSavedState(path);
     }
 
-    public bool HasCapacityForSavedState(ModelRun run)
-    {
-        ModelRun[] saving = [.. Holders.Where(static holder => holder.Saved is not null)];
-        var freeCount = Limits.MaxSavedStates - saving.Length;
-        return run.Saved is not null || saving.Count(each => each.Queue.Namespace == run.Queue.Namespace) < freeCount;
-    }
+    public void Pin(ModelRun run) => _pins[run] = _pins.GetValueOrDefault(run) + 1;
 
-    public void AddChild(ModelRun parent, ModelRun child)
-    {
-        EditSavedState(parent).Children.Add(child);
-        Pin(child);
-    }
+    /// <summary>Releases a pin at the end of the log entry.</summary>
+    public void Unpin(ModelRun run) => _releasedPins.Add(run);
 
     /// <summary>Records that a requeue has reset a run's attempts.</summary>
     public void NoteRequeue(ModelRun run, bool startsOver)
@@ -134,24 +136,23 @@ internal sealed class ModelWaits
             return;
         }
 
-        saved.Suspensions = 0;
+        saved.Suspensions = saved.EarlierFailures = 0;
         if (startsOver)
         {
-            _releasedPins.AddRange(saved.Children);
             Remove(run.Suspension);
-            (run.Saved, run.Suspension) = (new ModelSavedState { Generation = saved.Generation + 1 }, null);
+            run.Saved = new ModelSavedState(saved.Path) { Generation = saved.Generation + 1 };
+            run.Suspension = null;
         }
     }
 
-    /// <summary>Drops everything that is kept for a run that cannot run again.</summary>
+    /// <summary>Drops the waits and the saved state of a run that cannot run again.</summary>
     public void Forget(ModelRun run)
     {
         if (Holders.Remove(run))
         {
-            Remove(run.Parents);
+            Remove(run.Dependencies);
             Remove(run.Suspension);
-            _releasedPins.AddRange(run.Saved?.Children ?? []);
-            (run.Parents, run.Suspension, run.Saved) = (null, null, null);
+            (run.Dependencies, run.Suspension, run.Saved) = (null, null, null);
         }
     }
 
@@ -168,8 +169,6 @@ internal sealed class ModelWaits
 
         _releasedPins.Clear();
     }
-
-    private void Pin(ModelRun run) => _pins[run] = _pins.GetValueOrDefault(run) + 1;
 
     private void Remove(ModelWait? wait)
     {

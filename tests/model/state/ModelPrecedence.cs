@@ -1,0 +1,51 @@
+namespace Sched.Tests.Model;
+
+/// <summary>The jobs of a namespace that have precedence, get it back from a descendant, or have lost it.</summary>
+internal sealed class ModelPrecedence
+{
+    private const long TimeoutMs = 600_000;
+
+    private readonly Dictionary<ModelRun, long> _activeMs = [];
+
+    /// <summary>The last of these jobs has precedence.</summary>
+    public List<ModelRun> Holders { get; } = [];
+
+    public List<ModelRun> Lapsed { get; } = [];
+
+    public bool IsAvailableTo(ModelRun[] path) => Holders.Count == 0 || path.Contains(Holders[^1]);
+
+    public void Grant(ModelRun run)
+    {
+        if (!Holders.Contains(run))
+        {
+            Holders.Add(run);
+        }
+    }
+
+    /// <summary>Records that the last job of a path has saved, been admitted or finished.</summary>
+    public void NoteActivity(ModelRun[] path, long steadyMs)
+    {
+        foreach (var holder in Holders.Intersect(path))
+        {
+            _activeMs[holder] = steadyMs;
+        }
+    }
+
+    public void Remove(ModelRun run)
+    {
+        Holders.Remove(run);
+        Lapsed.Remove(run);
+    }
+
+    public void Expire(long steadyMs)
+    {
+        while (Holders is [.., var holder] && steadyMs - _activeMs[holder] >= TimeoutMs * Math.Pow(2, Lapsed.Count))
+        {
+            Holders.Remove(holder);
+            if (!Lapsed.Contains(holder))
+            {
+                Lapsed.Add(holder);
+            }
+        }
+    }
+}
