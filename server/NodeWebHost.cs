@@ -60,6 +60,7 @@ internal static class NodeWebHost
         builder.Services.AddSingleton<ConnectionRotator>().AddSingleton<RequestRecorder>();
         builder.Services.AddSingleton<ListenerFilter>().AddSingleton<RoleFilter>();
         builder.Services.AddSingleton<RequestMemoryGuard>();
+        builder.Services.AddSingleton<ParseLimiter>();
         builder.Services.AddSingleton<PeerAuthenticator>();
         builder.Services.AddSingleton<ForwardedRequestHandler>();
         builder.Services.AddSingleton<PeerEndpoint>();

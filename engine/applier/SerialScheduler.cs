@@ -10,11 +10,16 @@ public sealed class SerialScheduler : TaskScheduler
     // in total.
     private const int MaxTasksPerBatch = 256;
 
+    // Long work continues after this many other tasks at the latest, so that a busy node cannot starve it.
+    private const int MaxTasksBeforeYielded = 64;
+
     private readonly Lock _queueLock = new();
     private readonly Queue<Task> _queue = new();
+    private readonly Queue<Task> _yieldedQueue = new();
     private readonly bool _usesThreadPool;
     private readonly int _ownerThreadId = Environment.CurrentManagedThreadId;
     private bool _isBatchScheduled;
+    private int _tasksSinceYielded;
 
     /// <param name="usesThreadPool">
     /// True: the thread pool runs the tasks. False: the owner calls <see cref="TryRunNextTask"/>.
@@ -46,13 +51,22 @@ public sealed class SerialScheduler : TaskScheduler
     /// <summary>Runs an asynchronous method on this scheduler and returns its task.</summary>
     public Task<T> RunAsync<T>(Func<Task<T>> body) => Factory.StartNew(body).Unwrap();
 
-    /// <summary>Runs the oldest waiting task on the calling thread. False when there is none.</summary>
+    /// <summary>
+    /// Await this between the steps of long work. Short work then waits for at most one such step, however many of them
+    /// are waiting and however many tasks it consists of.
+    /// </summary>
+    public Task YieldAsync() => Factory.StartNew(static _ => { }, _yieldedQueue);
+
+    /// <summary>Runs the next waiting task on the calling thread. False when there is none.</summary>
     public bool TryRunNextTask()
     {
         Task? task;
         lock (_queueLock)
         {
-            if (!_queue.TryDequeue(out task))
+            var resumesYielded =
+                _yieldedQueue.Count > 0 && (_queue.Count == 0 || ++_tasksSinceYielded > MaxTasksBeforeYielded);
+            _tasksSinceYielded = resumesYielded ? 0 : _tasksSinceYielded;
+            if (!(resumesYielded ? _yieldedQueue : _queue).TryDequeue(out task))
             {
                 return false;
             }
@@ -66,7 +80,7 @@ public sealed class SerialScheduler : TaskScheduler
     {
         lock (_queueLock)
         {
-            _queue.Enqueue(task);
+            (task.AsyncState == _yieldedQueue ? _yieldedQueue : _queue).Enqueue(task);
             HasTaskFromOtherThread |= !_usesThreadPool && Environment.CurrentManagedThreadId != _ownerThreadId;
             if (!_usesThreadPool || _isBatchScheduled)
             {
@@ -85,7 +99,7 @@ public sealed class SerialScheduler : TaskScheduler
     {
         lock (_queueLock)
         {
-            return _queue.ToArray();
+            return [.. _queue, .. _yieldedQueue];
         }
     }
 
@@ -104,7 +118,7 @@ public sealed class SerialScheduler : TaskScheduler
 
         lock (_queueLock)
         {
-            if (_queue.Count == 0)
+            if (_queue.Count + _yieldedQueue.Count == 0)
             {
                 _isBatchScheduled = false;
                 return;

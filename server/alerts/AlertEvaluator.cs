@@ -234,7 +234,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         do
         {
             from = node.Host.Read(engine => engine.Queues.ListAlertCandidates(from, RowsScannedPerLock, queues));
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
         while (from != 0);
 
@@ -514,7 +514,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
                     schedule.SuccessExpectedSinceMs);
             }
 
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         // List only a limited number of schedules per namespace and just count the rest, because each name costs a

@@ -41,7 +41,7 @@ internal sealed class FloodDetector(Replica node)
         do
         {
             from = node.Host.Read(engine => engine.Queues.ListLoads(from, QueuesScannedPerStep, queues));
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
         while (from != 0);
 
@@ -54,7 +54,7 @@ internal sealed class FloodDetector(Replica node)
         {
             if (index % QueuesScannedPerStep == 0)
             {
-                await Task.Yield();
+                await node.Scheduler.YieldAsync();
             }
 
             // Skip queues that never had many jobs.

@@ -1,28 +1,33 @@
-using System.Text;
 using Sched.Engine;
 using Sched.Leader;
 using Sched.Server.Membership;
 using Sched.V1;
+using Sched.Wire.Format;
 
 namespace Sched.Server.Jobs;
 
 /// <summary>
 /// The jobs of one request, and their results. A position is an index into the request. A job is open until it has a
-/// result. This class keeps a job from overtaking a job that a limit has rejected, and from outliving its parent.
+/// result. This class keeps a job from overtaking a job that a limit has rejected, and from being accepted
+/// without its dependency.
 /// </summary>
 internal sealed class Submission(Replica node, string ns, Caller caller, long epochUnixMs, IList<V1.JobSpec> jobs)
 {
-    // Validating this many follow-ups takes a few milliseconds, during which the leader does nothing else.
-    private const int FollowUpsValidatedPerYield = 500;
+    // Validating this many follow-ups and dependencies takes a few milliseconds, while the leader does nothing else.
+    private const int ItemsValidatedPerYield = 500;
 
     private readonly (SubmitJobResponse? Response, ApiError? Error)[] _results =
         new (SubmitJobResponse?, ApiError?)[jobs.Count];
 
-    // For each job, the positions of its parents in the request. Null unless the request has dependents or children.
-    private int[][]? _parents;
+    // For each job, the positions of its dependencies in the request. Null unless the request has dependents.
+    private int[][]? _dependencies;
 
     // The codes of the jobs that a limit has rejected. Null until there is one.
     private ItemResult[]? _limitRejections;
+
+    /// <summary>The path of each job in a request's list.</summary>
+    public static string[] ListFields { get; } =
+        [.. Enumerable.Range(0, Engine.Limits.MaxJobsPerSubmit).Select(static i => $"jobs[{i}]")];
 
     public string Namespace => ns;
 
@@ -69,45 +74,43 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
 
     /// <summary>Converts the valid jobs and rejects the others.</summary>
     /// <param name="fields">For each position, the job's path in the request.</param>
-    public async ValueTask ValidateAsync(string[] fields)
+    /// <param name="getLineage">For children, returns the lineage at a position.</param>
+    public async ValueTask ValidateAsync(string[] fields, Func<int, JobLineage>? getLineage = null)
     {
-        for (var (i, followUps) = (0, 0); i < _results.Length; i++)
+        for (var (i, items) = (0, 0); i < _results.Length; i++)
         {
-            if ((followUps += JobRequestConverter.CountFollowUps(jobs[i])) > FollowUpsValidatedPerYield)
+            items += JobRequestConverter.CountFollowUps(jobs[i]) + (jobs[i].After?.Jobs.Count ?? 0);
+            if (items > ItemsValidatedPerYield)
             {
-                followUps = 0;
-                await Task.Yield();
+                items = 0;
+                await node.Scheduler.YieldAsync();
             }
 
-            _results[i].Error = Converter.ValidateAndConvert(jobs[i], fields[i], out Specs[i]);
+            _results[i].Error =
+                Converter.ValidateAndConvert(jobs[i], fields[i], out Specs[i], lineage: getLineage?.Invoke(i));
         }
     }
 
-    /// <summary>Links each open dependent to the latest earlier jobs with the IDs of its parents.</summary>
-    public void LinkParents()
+    /// <summary>Links each open dependent to the latest earlier jobs with the IDs of its dependencies.</summary>
+    public void LinkDependencies()
     {
         var positionsById = new Dictionary<string, int>(StringComparer.Ordinal);
-        _parents = new int[jobs.Count][];
+        _dependencies = new int[jobs.Count][];
         foreach (var (i, job) in jobs.Index())
         {
-            _parents[i] = IsOpen(i) && job.After is { } after
+            _dependencies[i] = IsOpen(i) && job.After is { } after
                 ? [.. after.Jobs.Where(positionsById.ContainsKey).Select(id => positionsById[id])]
                 : [];
-
-            // The ID field of a child is only its name.
-            if (job.ParentLease.Length == 0)
-            {
-                positionsById[JobRequestConverter.GetFullJobId(job)] = i;
-            }
+            positionsById[JobRequestConverter.GetFullJobId(job)] = i;
         }
     }
 
     /// <summary>
-    /// Returns the end of the part that begins at a position. A parent has no sequence number until it is applied, so
-    /// its dependents must be in a later part. Most requests have only one part.
+    /// Returns the end of the part that begins at a position. A job has no sequence number until it is applied, so its
+    /// dependents must be in a later part. Most requests have only one part.
     /// </summary>
-    public int FindEndOfPart(int start) => _parents is not null
-        && Array.FindIndex(_parents, start, parents => parents.Any(parent => parent >= start)) is >= 0 and var end
+    public int FindEndOfPart(int start) => _dependencies is not null
+        && Array.FindIndex(_dependencies, start, each => each.Any(other => other >= start)) is >= 0 and var end
             ? end
             : jobs.Count;
 
@@ -127,7 +130,7 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
     }
 
     /// <summary>
-    /// Rejects a job if a limit has rejected one of its parents, or a job that it must not overtake: see
+    /// Rejects a job if a limit has rejected one of its dependencies, or a job that it must not overtake: see
     /// <see cref="SubmitOrder"/>. Call it in the order of the request. The engine does the same within a part.
     /// </summary>
     public bool RejectIfBlocked(int position)
@@ -142,12 +145,12 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
     }
 
     /// <summary>
-    /// Returns the ID of a parent that an earlier part should have created, but did not; null if there is none. An
-    /// older job with that ID must not take its place.
+    /// Returns the ID of a dependency that an earlier part should have created, but did not; null if there is none.
+    /// An older job with that ID must not take its place.
     /// </summary>
-    public string? FindRejectedParent(int position) => _parents?[position]
-        .Where(parent => _results[parent].Response is null or { Superseded: true })
-        .Select(parent => JobRequestConverter.GetFullJobId(jobs[parent]))
+    public string? FindRejectedDependency(int position) => _dependencies?[position]
+        .Where(dependency => _results[dependency].Response is null or { Superseded: true })
+        .Select(dependency => JobRequestConverter.GetFullJobId(jobs[dependency]))
         .FirstOrDefault();
 
     /// <summary>Rejects a job. If the code is that of a limit, the job blocks later jobs.</summary>
@@ -216,18 +219,16 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
     private static bool RefersToExistingJob(ItemResult item) =>
         item.Code is ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.UniqueConflict;
 
-    private ResultCode FindBlockingRejection(int position) => (_parents?[position] ?? [])
-        .Select(parent => _limitRejections![parent].Code)
+    private ResultCode FindBlockingRejection(int position) => (_dependencies?[position] ?? [])
+        .Select(dependency => _limitRejections![dependency].Code)
         .FirstOrDefault(
             SubmitOrder.IsLimitRejection,
             SubmitOrder.FindEarlierRejection(new(ns, Queues, Specs), _limitRejections.AsSpan(0, position), position));
 
     private void SetResult(int position, in ItemResult item, KnownJob? existing, long revision)
     {
-        var (job, parentLease) = (jobs[position], Specs[position].ChildOf);
-        var id = existing?.Id ?? (parentLease is null
-            ? JobRequestConverter.GetFullJobId(job)
-            : Encoding.UTF8.GetString(Specs[position].Id.Span));
+        var job = jobs[position];
+        var id = existing?.Id ?? JobRequestConverter.GetFullJobId(job);
         var error = item.Code switch
         {
             ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
@@ -235,9 +236,8 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
             ResultCode.JobIdReused when job.Batch.Length > 0 => ApiErrors.BatchJobIdReused(id),
             ResultCode.NotYourKey or ResultCode.CommandRoleRequired =>
                 ApiErrors.FromResultCode(item.Code, job.Unique.Key),
-            ResultCode.LeaseLost when parentLease is not null => ResumeErrors.LeaseLost(parentLease.Token),
-            ResultCode.TargetNotFound when FindRejectedParent(position) is { } parent =>
-                ResumeErrors.ParentRejected(parent),
+            ResultCode.TargetNotFound when FindRejectedDependency(position) is { } dependency =>
+                ResumeErrors.DependencyRejected(dependency),
             _ => Errors.FromResultCode(item.Code, id, RequestDefaults.QueueOrDefault(job.Queue)),
         };
         if (error is not null)

@@ -157,7 +157,7 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
                 break;
             }
 
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         // Records may be missing for schedules that were modified since the scan.

@@ -139,7 +139,7 @@ internal sealed class KeyBacklogReader(Replica node)
                 return true;
             }
 
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         return false;
@@ -155,7 +155,7 @@ internal sealed class KeyBacklogReader(Replica node)
             node.Host.Read(engine =>
                     chunk.Select(each => engine.Queues.FindFairnessKey(each, name)).OfType<KeyBacklogView>().ToList())
                 .ForEach(visit);
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
     }
 

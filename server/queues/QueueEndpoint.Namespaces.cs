@@ -70,7 +70,7 @@ internal sealed partial class QueueEndpoint
                     response.Namespaces.Add(message);
                 }
 
-                await Task.Yield();
+                await node.Scheduler.YieldAsync();
             }
 
             return response;

@@ -57,6 +57,7 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             var response = new DeclareQueueOrderingResponse();
             foreach (var queue in request.Queues)
             {
+                await node.Scheduler.YieldAsync();
                 context.CancellationToken.ThrowIfCancellationRequested();
                 if (await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering) is not { } error)
                 {

@@ -32,7 +32,7 @@ internal sealed class QueueForecast(Replica node)
                     each.Queue, each.Space,
                     workerCounts.GetValueOrDefault(each.Queue.Number).AcceptingSlotCount,
                     each.MeanRunUs, each.ResumeMs)));
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         // Queues without workers never drain, so they sort first.

@@ -46,7 +46,7 @@ internal sealed class QueueMetrics
         for (uint from = 0, next = 1; next != 0; from = next)
         {
             next = node.Host.Read(engine => engine.Queues.ListLoads(from, QueuesScannedPerLock, all));
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         all.RemoveAll(queue => !spaces.ContainsKey(queue.NamespaceNumber));
@@ -66,7 +66,7 @@ internal sealed class QueueMetrics
                 {
                     Prefetched = prefetched.GetValueOrDefault(queue.QueueNumber).PrefetchedCount,
                 })));
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         return metrics;

@@ -10,7 +10,7 @@ internal sealed class QueuePageReader(Replica node)
 {
     // The number of queues read each time the engine lock is taken. It is limited because the lock blocks log entries
     // and other requests.
-    private const int QueuesPerLock = 512;
+    private const int QueuesPerLock = 128;
 
     private const int MaxPageBytes = 2 << 20;
 
@@ -86,7 +86,7 @@ internal sealed class QueuePageReader(Replica node)
                 bytes += message.CalculateSize();
             }
 
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         return response;

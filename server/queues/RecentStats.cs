@@ -102,7 +102,7 @@ internal sealed class RecentStats(Replica node)
         foreach (var chunk in Enumerable.Range(1, node.Host.Read(static engine => engine.Queues.Count))
             .Chunk(QueuesPerLock))
         {
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
             node.Host.RunLocked(
                 engine => Array.ForEach(chunk, queue => RecordCounters(engine, PeriodOwner.Queue, (uint)queue)));
         }

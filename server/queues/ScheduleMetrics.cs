@@ -36,7 +36,7 @@ internal sealed class ScheduleMetrics
         for (int from = 0, next = -1; next != 0; from = next)
         {
             next = node.Host.Read(engine => engine.Schedules.ListLastSuccesses(from, SchedulesScannedPerLock, all));
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         // The sort below is stable, so each scrape exports the same schedules and their Prometheus time series have no

@@ -52,7 +52,7 @@ internal sealed class SpikeForecast(Replica node)
                 }
             }
 
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         return spikes.OrderByDescending(static spike => spike.Jobs).Take(MaxSpikes).OrderBy(static spike => spike.Due);

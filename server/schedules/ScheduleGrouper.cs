@@ -52,7 +52,7 @@ internal sealed class ScheduleGrouper(Replica node)
                 AddToGroupCounts(all.GetValueOrDefault(type) ?? (all[type] = new() { Type = type }), view, epochUnixMs);
             }
 
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
         while (position != 0 && types.Count <= MaxSchedulesScanned);
 

@@ -106,7 +106,7 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
                 }
             }
 
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
         while (position != 0);
 

@@ -86,7 +86,7 @@ internal sealed class ScheduleHistory(Replica node)
             next = node.Host.Read(engine => engine.Schedules.ListChanges(
                 ns.Length == 0 ? 0 : RequestDefaults.GetNamespaceId(engine, ns), start, ChangesScannedPerLock, maxCount,
                 found));
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         return found;

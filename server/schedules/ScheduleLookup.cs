@@ -44,7 +44,7 @@ internal sealed class ScheduleLookup(Replica node)
             position = node.Host.Read(engine => engine.Schedules.ListRefs(
                 ns is null ? null : RequestDefaults.GetNamespaceId(engine, ns), position, TableSlotsPerLock, chunk));
             yield return chunk;
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
         while (position != 0);
     }
@@ -181,7 +181,7 @@ internal sealed class ScheduleLookup(Replica node)
             var schedules = views.Count == 0 ? [] : await ReadMatchingSchedulesAsync(views, query, mapper);
             page.Schedules.Add(schedules);
             bytes += schedules.Sum(static schedule => schedule.CalculateSize());
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
         while (next != 0 && next - from < MaxTableSlotsPerPage && read < MaxSchedulesPerScan
             && page.Schedules.Count < pageSize && bytes < MaxPageBytes);

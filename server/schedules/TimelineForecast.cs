@@ -48,7 +48,7 @@ internal sealed class TimelineForecast(Replica node, string ns, ScheduleGroups g
     {
         for (var position = 0; (position = node.Host.Read(engine => ScanScheduleChunk(engine, position))) != 0;)
         {
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         var definitions = await node.RecordReader.ReadWithoutSpecsAsync(
@@ -208,7 +208,7 @@ internal sealed class TimelineForecast(Replica node, string ns, ScheduleGroups g
             .Chunk(RunsPlannedPerYield))
         {
             Array.ForEach(chunk, _planner.PlanRun);
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
     }
 

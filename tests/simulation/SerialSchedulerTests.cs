@@ -47,6 +47,35 @@ public sealed class SerialSchedulerTests
         Assert.Equal(["waits", "completed", "came back"], steps);
     }
 
+    [Theory]
+    [InlineData(20, 0)]
+    [InlineData(200, 3)]
+    public void Long_work_gives_way_to_short_work_but_does_not_starve(int shortTasks, int expectedLongSteps)
+    {
+        var (longSteps, stepsAtEnd) = (0, -1);
+        for (var i = 0; i < 10; i++)
+        {
+            _scheduler.RunAsync(async () =>
+            {
+                await _scheduler.YieldAsync();
+                longSteps++;
+            });
+        }
+
+        _scheduler.RunAsync(async () =>
+        {
+            for (var i = 0; i < shortTasks; i++)
+            {
+                await Task.Yield();
+            }
+
+            stepsAtEnd = longSteps;
+        });
+        RunAll();
+
+        Assert.Equal((expectedLongSteps, 10), (stepsAtEnd, longSteps));
+    }
+
     [Fact]
     public void A_mailbox_preserves_the_order_of_items_added_while_it_drains()
     {

@@ -34,6 +34,7 @@ internal static class AdmissionPipeline
         application.Use(services.GetRequiredService<RequestMemoryGuard>().GuardRequestAsync);
         application.Use(services.GetRequiredService<PeerAuthenticator>().AuthorizeRequestAsync);
         application.Use(services.GetRequiredService<ListenerFilter>().FilterRequestAsync);
+        application.Use(services.GetRequiredService<ParseLimiter>().LimitAsync);
 
         // Each branch has its own routes. A request that matches no branch receives status 404.
         var transcoder = services.GetRequiredService<JsonTranscoder>();

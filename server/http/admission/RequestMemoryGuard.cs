@@ -135,6 +135,11 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
                 GetRpcPath(context), buffer, isJson: RequestClass.FromContext(context).Kind == RequestKind.HttpApi),
         };
 
+        if (isComplete && !isStream)
+        {
+            ParseLimiter.SetRequestBytes(context, length);
+        }
+
         // Consume nothing: the gRPC library reads the complete request itself, and rejects it if it is too long.
         reader.AdvanceTo(buffer.Start, isComplete ? buffer.GetPosition(seen) : buffer.End);
         if (part.IsCanceled)

@@ -32,6 +32,11 @@ internal sealed class UnknownFieldInterceptor : Interceptor
         return continuation(request, responseStream, context);
     }
 
-    private static void ThrowIfUnknown(object request, ServerCallContext context) => ApiErrors.ThrowIf(
-        PublicMethods.Contains(context.Method) ? UnknownFieldValidator.Validate((IMessage)request) : null);
+    // This is the last step that visits the whole request before it is forwarded or admitted.
+    private static void ThrowIfUnknown(object request, ServerCallContext context)
+    {
+        var error = PublicMethods.Contains(context.Method) ? UnknownFieldValidator.Validate((IMessage)request) : null;
+        ParseLimiter.ReleaseSeats(context.GetHttpContext());
+        ApiErrors.ThrowIf(error);
+    }
 }

@@ -36,7 +36,7 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
                     in view, Math.Min(view.LeasedCount, prefetched.GetValueOrDefault(view.Number).PrefetchedCount));
             }
 
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         if (condition.IncludesUnfinished && (condition.RequiresFailedAttempt || condition.ExcludesFailedJobs))
@@ -94,7 +94,7 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
                 counts[state] = counts.GetValueOrDefault(state) + (condition.MatchesQueue(queue, engine) ? 1 : 0);
                 return false;
             }, []));
-            await Task.Yield();
+            await node.Scheduler.YieldAsync();
         }
 
         return counts;

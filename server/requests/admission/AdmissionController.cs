@@ -44,7 +44,7 @@ internal sealed class AdmissionController
         AdmissionClass.Submit => 1_024,
         AdmissionClass.Ack or AdmissionClass.Poll => 256,
         AdmissionClass.Output => 64,
-        AdmissionClass.Item or AdmissionClass.Cluster => 32,
+        AdmissionClass.Item or AdmissionClass.Cluster or AdmissionClass.Parse => 32,
         AdmissionClass.Scan => 4,
 
         // One rule can take two seconds.

@@ -34,6 +34,9 @@ internal sealed class Seat
     /// <summary>True if the request was rejected because its namespace has too much work waiting.</summary>
     public bool IsThrottled { get; set; }
 
+    /// <summary>True if the request did not get the seats of its class at once.</summary>
+    public bool HasWaited { get; private set; }
+
     /// <summary>Takes seats in a class, after giving back those of another class.</summary>
     /// <param name="admissionClass">The class.</param>
     /// <param name="items">The jobs, acks or names in the request.</param>
@@ -50,7 +53,9 @@ internal sealed class Seat
         Release();
         Class = admissionClass;
         _claim = _controller.GetPool(admissionClass, _isAdministrator).CreateClaim(Namespace, items);
-        return _claim.Pool.TryEnter(_claim, mayReject, token) ?? throw new ThrottledException(Namespace, Class);
+        var entering = _claim.Pool.TryEnter(_claim, mayReject, token) ?? throw new ThrottledException(Namespace, Class);
+        HasWaited = entering != Task.CompletedTask;
+        return entering;
     }
 
     /// <summary>Moves a request that has turned out to be a scan to that class. It must have changed nothing.</summary>

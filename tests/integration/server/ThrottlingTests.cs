@@ -10,6 +10,7 @@ public sealed class ThrottlingTests : IAsyncDisposable
 {
     private const int ScanSeats = 4;
     private const int ItemSeats = 32;
+    private const int ParseSeats = 32;
     private const int SubmitSeats = 1_024;
 
     private readonly SecuredNode _node = new();
@@ -27,6 +28,23 @@ public sealed class ThrottlingTests : IAsyncDisposable
 
         Assert.Equal("OVERLOADED", await tenant.ReasonAsync("GET /v1/jobs"));
         Assert.Equal("", await admin.ReasonAsync("GET /v1/jobs"));
+        Assert.Equal("", await tenant.ReasonAsync("POST /v1/jobs", "{'type': 't'}"));
+
+        release();
+        Assert.Equal("", await queued);
+    }
+
+    [Fact]
+    public async Task A_large_request_is_not_parsed_without_a_seat()
+    {
+        var tenant = await _node.TokenAsync("t", Role.Operate);
+        var large = $"{{'type': 't', 'payload': '{new string('x', 2_000)}'}}";
+        var release = TakeSeats(AdmissionClass.Parse, ParseSeats);
+        var queued = tenant.ReasonAsync("POST /v1/jobs", large);
+        await Eventually.Holds(() => _node.Node.CountWaitingForSeats(AdmissionClass.Parse) == 1, "a request waits");
+        _node.Node.MoveTo(_node.Node.Now + TimeSpan.FromSeconds(2));
+
+        Assert.Equal("OVERLOADED", await tenant.ReasonAsync("POST /v1/jobs", large + "malformed"));
         Assert.Equal("", await tenant.ReasonAsync("POST /v1/jobs", "{'type': 't'}"));
 
         release();
