@@ -142,9 +142,9 @@ internal sealed class AlertFormatter(RelativeTimes times)
         };
 
     private static (string Text, string Unaffected, string Command) FormatBlockedDependents(Alert alert, string ns) => (
-        $"A failed parent blocks {NumberText.Count(alert.Count, "job")}, including '{alert.Cause}'.",
-        "A blocked job starts if its parent is requeued and succeeds. Otherwise it is cancelled when the parent's "
-            + "retention ends.",
+        $"A failed dependency blocks {NumberText.Count(alert.Count, "job")}, including '{alert.Cause}'.",
+        "A blocked job starts if its dependency is requeued and succeeds. Otherwise it is cancelled when the "
+            + "dependency's retention ends.",
         ShellCommand.For(alert.Cause, ns, "job get"));
 
     private static (string Text, string Unaffected, string Command) FormatFullNamespace(string ns) => (

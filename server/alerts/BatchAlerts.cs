@@ -63,7 +63,7 @@ internal sealed class BatchAlerts(Replica node)
             await node.RecordReader.ReadJobsAsync([.. seqs.DefaultIfEmpty(batch.FirstJobSeq)]));
     }
 
-    // Returns null if the parent job's retention has expired.
+    // Returns null if the predecessor's retention has expired.
     private async Task<DetectedAlert?> CreateRejectedFollowUpAlertAsync(RejectedFollowUp rejected)
     {
         var job = (await node.RecordReader.ReadJobsAsync([rejected.FollowUp.ParentSeq]))[0];

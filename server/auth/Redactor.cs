@@ -7,13 +7,13 @@ namespace Sched.Server.Auth;
 /// <summary>Removes payloads and results from a response. The proto files mark them with "debug_redact".</summary>
 internal static class Redactor
 {
-    // The header of a follow-up job that contains the start of its parent's result.
-    private const string ParentResultHeader = "sched-parent-result";
+    // The header of a follow-up job that contains the start of its predecessor's result.
+    private const string PredecessorResultHeader = "sched-parent-result";
 
     public static void RedactMessage(IMessage message)
     {
         var specBytes = (message as V1.Schedule)?.Spec?.CalculateSize();
-        (message as V1.JobSpec)?.Headers.Remove(ParentResultHeader);
+        (message as V1.JobSpec)?.Headers.Remove(PredecessorResultHeader);
         (message as V1.Job)?.Redacted = true;
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
         {

@@ -140,8 +140,8 @@ internal static class AlertKinds
 
     /// <summary>Jobs cannot start, because a job or batch that they were submitted <c>after</c> has failed.</summary>
     /// <remarks>
-    /// <c>schedctl job get ID</c> shows the failed parent. Requeue it, or accept the batch. To give up, cancel or
-    /// delete the parent, which cancels its dependents.
+    /// <c>schedctl job get ID</c> shows the failed dependency. Requeue it, or accept the batch. To give up, cancel or
+    /// delete the dependency, which cancels its dependents.
     /// </remarks>
     public const string DependentsBlocked = "DEPENDENTS_BLOCKED";
 

@@ -110,7 +110,7 @@ internal static class JobBlockBuilder
         {
             Spec.Unique: null, SourceFollowUp: null, TriggeredScheduleName.IsEmpty: true, BatchName.IsEmpty: true
         }
-        && job is { Parents: null, ChildOf: null }
+        && job is { Dependencies: null, Child: null }
         && job.Spec.Priority == first.Spec.Priority
         && job.Spec.Policy == first.Spec.Policy
         && job.Spec.StartDeadlineMs == first.Spec.StartDeadlineMs

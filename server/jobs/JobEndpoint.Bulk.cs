@@ -36,15 +36,21 @@ internal sealed partial class JobEndpoint
                 throw ApiErrors.FromResultCode(ResultCode.QueueNotFound, action.Queue)!.ToException();
             }
 
+            await FamilySearch.NarrowConditionAsync(node, condition, ns);
+
             // If the filter selects failed jobs, the operation covers only jobs that had already failed when it
             // started.
             var isOfFailed = filter.Failed || (action.Kind == BulkKind.Cancel && condition.RequiresFailedAttempt);
+            var isRequeue = action.Kind == BulkKind.Requeue;
             var scope = new BulkScope(filter.Queue, (ushort)condition.StateMask, isOfFailed);
             var applied = await node.ProposeAsync(
                 Caller.FromContext(context),
                 new StartBulkOperation(ns, request.Id, action, scope, filter.ToByteArray())
                 {
                     Total = await _searchRunner.CountWithTimeLimitAsync(condition),
+
+                    // The filter does not apply to the children that are requeued with a parent.
+                    Restrictions = new() { LacksCommandRole = filter.WithoutCommands && isRequeue },
                 });
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, request.Id));
             return await ReadBulkOperationAsync(ns, request.Id, context);
@@ -165,7 +171,8 @@ internal sealed partial class JobEndpoint
         var (reason, why) = rejection.Code switch
         {
             ResultCode.InvalidState => (ErrorReason.InvalidState,
-                "These jobs are leased, are suspended and cannot start over, or are UNKNOWN and may have run already."),
+                "These jobs are leased, are suspended, are UNKNOWN and may have run already, or are children whose "
+                    + "outcome their parent still needs."),
             ResultCode.ScheduleBusy => (ErrorReason.InvalidState,
                 "These jobs belong to schedules with a fixed delay that have another active run."),
             ResultCode.MoveBreaksOrder => (ErrorReason.InvalidState,

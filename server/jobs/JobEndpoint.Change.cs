@@ -68,14 +68,13 @@ internal sealed partial class JobEndpoint
                 Caller.FromContext(context), ns, ids, canRunJobs, context.CancellationToken);
         var errors = ids.Select((id, i) => FieldValidator.ValidateId($"ids[{i}]", id) ?? authErrors[i]).ToArray();
         string[] validIds = [.. ids.Where((_, i) => errors[i] is null)];
-        var (itemResults, queue) = (new Queue<ItemResult>(), "");
+        var (itemResults, proposed) = (new Queue<ItemResult>(), (Command?)null);
         if (validIds.Length > 0)
         {
-            var proposed = command(ns, [.. validIds.Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))]);
+            proposed = command(ns, [.. validIds.Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))]);
             var applied = await node.ProposeAsync(
                 Caller.FromContext(context), proposed with { Restrictions = restrictions });
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, ns));
-            queue = (proposed as MoveJobs)?.Queue ?? "";
             itemResults = new Queue<ItemResult>(applied.Result.Items);
         }
 
@@ -83,22 +82,39 @@ internal sealed partial class JobEndpoint
         var namespaceErrors = node.CreateNamespaceErrors(ns);
         for (var i = 0; i < errors.Length; i++)
         {
-            response.Results.Add(ToJobResult(ids[i], errors[i], itemResults, namespaceErrors, queue));
+            response.Results.Add(ToJobResult(ids[i], errors[i], itemResults, namespaceErrors, proposed));
         }
 
         return response;
     }
 
+    private static string ExplainInvalidState(RunState state, Command? command) => (state, command) switch
+    {
+        (RunState.Leased, _) => "a worker is running it. Wait for it to finish, or cancel it",
+        (RunState.Scheduled, RequeueJobs { StartsOver: true }) =>
+            "it is suspended, so it cannot start over. First pause its queue and reschedule the job to now",
+        (RunState.Scheduled, _) =>
+            "it is waiting for its children or for capacity, and then continues by itself. To see why it waits, run: "
+            + "schedctl job get",
+        (RunState.Succeeded, _) => "its parent may still read its result. Delete or cancel the parent first",
+        (_, Engine.MoveJobs) => "it is dead. Requeue it first. To move it before it runs, pause its queue until then",
+        (RunState.Unknown, RequeueJobs { AllowDuplicateRun: false } or RescheduleJobs { AllowDuplicateRun: false }) =>
+            "its worker was lost, and it may have already run. To run it again, set allow_duplicate_run "
+            + "(--allow-duplicate-run)",
+        _ => "its parent has already acted on its outcome, or is being cancelled. To run it again, start the parent "
+            + "over: schedctl job requeue --start-over",
+    };
+
     private static ChangeResult ToJobResult(
-        string id, ApiError? error, Queue<ItemResult> itemResults, NamespaceErrors rejections, string queue)
+        string id, ApiError? error, Queue<ItemResult> itemResults, NamespaceErrors rejections, Command? command)
     {
         var result = error is null ? itemResults.Dequeue() : default;
         error ??= result.Code switch
         {
-            ResultCode.InvalidState => ApiErrors.InvalidJobState(id, result.State),
+            ResultCode.InvalidState => InvalidJobState(id, result.State, ExplainInvalidState(result.State, command)),
             ResultCode.AlreadyFinished => ApiErrors.JobAlreadyFinished(id, result.State),
             ResultCode.UniqueConflict => ApiErrors.UniqueKeyTaken(id),
-            _ => rejections.FromResultCode(result.Code, id, queue),
+            _ => rejections.FromResultCode(result.Code, id, (command as MoveJobs)?.Queue ?? ""),
         };
         return error is null
             ? new ChangeResult { Changed = new ChangedJob { Id = id, State = (JobState)result.State } }

@@ -15,8 +15,6 @@ namespace Sched.Server.Jobs;
 internal sealed partial class JobEndpoint
 {
     private static readonly string[] SingleJobField = ["job"];
-    private static readonly string[] ListFields =
-        [.. Enumerable.Range(0, Engine.Limits.MaxJobsPerSubmit).Select(static i => $"jobs[{i}]")];
 
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
     public Task<SubmitJobResponse> SubmitAsCallerAsync(
@@ -56,7 +54,7 @@ internal sealed partial class JobEndpoint
 
         RequestDefaults.ValidateItemCount("jobs", request.Jobs.Count);
         var submission = new Submission(node, ns, caller, epoch, request.Jobs);
-        await CheckAsync(submission, ListFields, token);
+        await CheckAsync(submission, Submission.ListFields, token);
         await SubmitAsync(submission, token);
         return submission.ToResponse();
     }
@@ -71,10 +69,10 @@ internal sealed partial class JobEndpoint
     // Gives every open job its result.
     private async Task SubmitAsync(Submission submission, CancellationToken token)
     {
-        var referring = await FindReferringJobsAsync(submission, token);
-        var resolver = referring.Count == 0 ? null : new TargetResolver(node, submission.Namespace, submission.Caller);
+        var dependents = await FindDependentsAsync(submission, token);
+        var resolver = dependents.Count == 0 ? null : new TargetResolver(node, submission.Namespace, submission.Caller);
         using var reservation = resolver is null ? null : node.ResumeLimiter.Reserve(
-            submission.Namespace, referring.Sum(CountReferences), CountNewSavedStates(referring));
+            submission.Namespace, dependents.Sum(static job => (long)TargetNames.FromJob(job)!.ReferenceCount));
         var hasProposed = false;
         for (int start = 0, end; start < submission.Jobs.Count; start = end)
         {
@@ -98,7 +96,7 @@ internal sealed partial class JobEndpoint
     // Proposes a block without expanding it. Returns null if its jobs may be rejected individually before that.
     private async Task<SubmitJobsResponse?> TrySubmitBlockAsync(Submission common, V1.JobBlock block)
     {
-        if (!common.IsOpen(0) || ResumeRequests.RefersToOtherJobs(block.Common) || _jobLookup.MayRejectSubmits
+        if (!common.IsOpen(0) || block.Common.After is not null || _jobLookup.MayRejectSubmits
             || BlockRequestConverter.TryConvertToEngineBlock(block, in common.Specs[0], common.Converter)
                 is not { } jobs)
         {
@@ -122,10 +120,10 @@ internal sealed partial class JobEndpoint
         return expanded.ToResponse();
     }
 
-    // Returns the open dependents and children. Below their feature level, it rejects them instead.
-    private async ValueTask<List<V1.JobSpec>> FindReferringJobsAsync(Submission submission, CancellationToken token)
+    // Returns the open dependents. Below their feature level, it rejects them instead.
+    private async ValueTask<List<V1.JobSpec>> FindDependentsAsync(Submission submission, CancellationToken token)
     {
-        var positions = submission.FindOpen(ResumeRequests.RefersToOtherJobs);
+        var positions = submission.FindOpen(static job => job.After is not null);
         if (positions.Count == 0)
         {
             return [];
@@ -140,17 +138,9 @@ internal sealed partial class JobEndpoint
             return [];
         }
 
-        submission.LinkParents();
+        submission.LinkDependencies();
         return positions.ConvertAll(i => submission.Jobs[i]);
     }
-
-    private static long CountReferences(V1.JobSpec job) =>
-        (TargetNames.FromJob(job)?.ReferenceCount ?? 0) + (job.ParentLease.Length > 0 ? 1 : 0);
-
-    // A job's first child gives it a saved state.
-    private int CountNewSavedStates(List<V1.JobSpec> jobs) => jobs
-        .Select(static job => LeaseHandle.TryParse(job.ParentLease, out var lease) ? lease.JobSeq : 0).Distinct()
-        .Count(seq => seq > 0 && node.Host.Read(engine => engine.SavedStates.Find(seq)) is null);
 
     // Resolves the references of a part's jobs, and rejects the jobs that the cluster cannot take now. Returns the
     // positions of the others. The limit error is set if the request's references exceed the leader's limit.
@@ -161,7 +151,7 @@ internal sealed partial class JobEndpoint
         if (resolver is not null)
         {
             await resolver.LookUpAsync(part.Select(i => TargetNames.FromJob(jobs[i])).OfType<TargetNames>());
-            part.ForEach(i => specs[i] = resolver.Resolve(jobs[i], specs[i], submission.FindRejectedParent(i)));
+            part.ForEach(i => specs[i] = resolver.Resolve(jobs[i], specs[i], submission.FindRejectedDependency(i)));
         }
 
         var capacityError = (submission.CapacityError ??= _jobLookup.SubmitRejectionError) ?? limitError;
@@ -177,7 +167,7 @@ internal sealed partial class JobEndpoint
         foreach (var (i, rejection) in part.Zip(rejections).Where(static each => each.Second is not null))
         {
             var isLimit = ReferenceEquals(rejection, limitError);
-            if (isLimit && !ResumeRequests.RefersToOtherJobs(jobs[i]))
+            if (isLimit && jobs[i].After is null)
             {
                 // The job adds no references, so the limit affects it only through an earlier job of its key.
                 submission.RejectIfBlocked(i);
@@ -205,7 +195,7 @@ internal sealed partial class JobEndpoint
         for (var i = 0; resolver is not null && i < part.Count; i++)
         {
             var targets = TargetNames.FromJob(submission.Jobs[part[i]]);
-            if (submission.FindRejectedParent(part[i]) is null
+            if (submission.FindRejectedDependency(part[i]) is null
                 && await resolver.ExplainAsync(applied.Result.Items[i].Code, targets) is { } error)
             {
                 submission.Reject(part[i], error);

@@ -81,6 +81,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var condition = CreateCondition(request.Filter, ns, Caller.FromContext(context));
         await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
+        await FamilySearch.NarrowConditionAsync(node, condition, ns);
         var mapper = new JobMapper(epoch, ns);
         var page = await _searchRunner.ListJobsAsync(condition, cursor, pageSize, mapper);
         page.Revision = index;
@@ -95,6 +96,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var condition = CreateCondition(request.Filter, ns, Caller.FromContext(context));
         await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
+        await FamilySearch.NarrowConditionAsync(node, condition, ns);
         return await _searchRunner.CountJobsAsync(condition, cursor, request.WithErrors, epoch);
     }
 

@@ -21,6 +21,7 @@ internal sealed class JobLookup(Replica node)
     private readonly JobWaitReason _waitReasonExplainer = new(node);
     private readonly JobOriginReader _originReader = new(node);
     private readonly WaitReader _waitReader = new(node);
+    private readonly FamilyReader _familyReader = new(node);
 
     /// <summary>False if <see cref="GetSubmitRejectionsAsync"/> has no reason to reject a job now.</summary>
     public bool MayRejectSubmits =>
@@ -247,6 +248,10 @@ internal sealed class JobLookup(Replica node)
             : job with { Spec = job.Spec with { Body = JobBody.Kept(job.Spec.Body) } };
     }
 
+    /// <summary>Whether an unfinished job has submitted children.</summary>
+    public static bool HasChildren(Replica node, long seq) =>
+        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { HasChildren: true };
+
     /// <summary>The name of a session's worker; empty if it is no longer known.</summary>
     public static async Task<string> GetWorkerNameAsync(Replica node, uint session) =>
         (await FindWorkerAsync(node, session)).Name;
@@ -270,16 +275,30 @@ internal sealed class JobLookup(Replica node)
 
     private async Task<Job?> BuildMessageIfVisibleAsync(JobRecord job, JobMapper mapper, ServerCallContext context)
     {
-        if (job.Seq == 0 || !Caller.FromContext(context).CanSeeJob(in job))
+        var caller = Caller.FromContext(context);
+        if (await BuildMessageWithWaitsAsync(job, mapper, caller) is not { } message)
         {
             return null;
         }
 
         ResponseRedaction.DisableForJobOwner(context, in job);
-        var message = await BuildJobMessageAsync(job, mapper);
+        if (message.HasChildren)
+        {
+            await _familyReader.AddGroupsAsync(message, job.Seq, caller, async child =>
+                (await BuildMessageWithWaitsAsync(await node.RecordReader.ReadJobAsync(child), mapper, caller))
+                ?.WaitReason ?? "");
+        }
+
+        return message;
+    }
+
+    // Returns null if the job is missing or not visible to the caller.
+    private async Task<Job?> BuildMessageWithWaitsAsync(JobRecord job, JobMapper mapper, Caller caller)
+    {
+        var message = job.Seq > 0 && caller.CanSeeJob(in job) ? await BuildJobMessageAsync(job, mapper) : null;
         if (message is not null)
         {
-            await _waitReader.AddWaitDetailsAsync(message, job.Seq, Caller.FromContext(context), mapper.EpochUnixMs);
+            await _waitReader.AddWaitDetailsAsync(message, job.Seq, caller, mapper.EpochUnixMs);
         }
 
         return message;
@@ -324,7 +343,7 @@ internal sealed class JobLookup(Replica node)
     private async Task<bool> IsDuplicateSubmitAsync(uint ns, HashKey hashKey, NewJob job)
     {
         var name = job.Id.IsEmpty ? default : await FindIdIndexRecordAsync(ns, hashKey, job.Id);
-        if (name.JobSeq == 0 || (name.ContentHash != job.ContentHash && job.ChildOf is null))
+        if (name.JobSeq == 0 || name.ContentHash != job.ContentHash)
         {
             return false;
         }
@@ -438,6 +457,7 @@ internal sealed class JobLookup(Replica node)
     {
         var message = mapper.MapUnfinishedJob(job, GetQueueName(run.QueueNumber), run);
         message.Prefetched = PrefetchedJobs.IsPrefetched(node, in run);
+        message.HasChildren = HasChildren(node, job.Seq);
         await AddAttemptHistoryAsync(message, run.LastAttemptToken, mapper);
         message.Error = message.History.FirstOrDefault(static it => it.Outcome != V1.AttemptOutcome.Released)?.Error
             ?? "";
@@ -447,7 +467,7 @@ internal sealed class JobLookup(Replica node)
             return (policy, EstimateFinalAttemptAtMs(engine, job.Seq, run, policy));
         });
         message.RunTimeout = PolicyMapper.ToRunTimeoutDuration(rules.RunTimeoutMs);
-        message.LastAttemptAt = Times.ToTimestamp(mapper.EpochUnixMs, finalAttemptMs);
+        message.LastAttemptAt = message.DueAt is null ? null : Times.ToTimestamp(mapper.EpochUnixMs, finalAttemptMs);
         (message.Worker, message.WorkerVersion) = await FindWorkerAsync(
             node, run.State == RunState.Leased ? run.SessionNumber : 0);
         var blocker = run.State == RunState.Ready

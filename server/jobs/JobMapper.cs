@@ -38,9 +38,10 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         var message = ToMessage(job, queue);
         message.State = (JobState)run.State;
         message.Cancelling = run.IsCancelling;
-        message.Suspended = run.IsSuspended;
+        var hasDueTime = run.FamilyWait is FamilyWait.None or FamilyWait.Retry;
+        message.Suspended = run.IsSuspended || !hasDueTime;
         message.Attempts = run.Attempts;
-        message.DueAt = Times.ToTimestamp(EpochUnixMs, run.DueMs);
+        message.DueAt = hasDueTime ? Times.ToTimestamp(EpochUnixMs, run.DueMs) : null;
         message.FencingToken = run.LeaseToken.Value;
         message.MayHaveRunTwice = run.MayHaveRunTwice;
         message.FailedAt = run.FailedAtMs > 0 ? Times.ToTimestamp(EpochUnixMs, run.FailedAtMs) : null;
@@ -60,6 +61,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         message.DueAt = Times.ToTimestamp(EpochUnixMs, job.DueMs);
         message.FencingToken = outcome.FencingToken.Value;
         message.MayHaveRunTwice = outcome.MayHaveRunTwice;
+        message.HasChildren = outcome.HasChildren;
         message.FinishedAt = Times.ToTimestamp(EpochUnixMs, outcome.FinishedMs);
         if (outcome.LeasedMs > 0)
         {
@@ -157,7 +159,8 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
 
     private Job ToMessage(in JobRecord job, string queue)
     {
-        var spec = ToSpecMessage(job.Spec, queue);
+        var body = JobBody.Read(job.Spec.Body);
+        var spec = ToSpecMessage(job.Spec, in body, queue);
         spec.Id = job.FormatId();
         spec.Due = Times.ToTimestamp(EpochUnixMs, job.DueMs);
         return new Job
@@ -170,13 +173,18 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
             ScheduledFireTime = job.Occurrence is { } occurrence
                 ? Times.ToTimestamp(EpochUnixMs, occurrence.FireTimeMs)
                 : null,
+            ChildOf = body.Lineage is { } lineage
+                ? new ChildOrigin { Parent = lineage.ParentId, Group = lineage.Group, Index = lineage.Index }
+                : null,
         };
     }
 
     /// <summary>The job's spec, without its ID and due time.</summary>
-    public static WireSpec ToSpecMessage(in Engine.JobSpec job, string queue)
+    public static WireSpec ToSpecMessage(in Engine.JobSpec job, string queue) =>
+        ToSpecMessage(in job, JobBody.Read(job.Body), queue);
+
+    private static WireSpec ToSpecMessage(in Engine.JobSpec job, in JobBody body, string queue)
     {
-        var body = JobBody.Read(job.Body);
         var spec = new WireSpec
         {
             Type = body.Type,
@@ -189,7 +197,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
             StartDeadline = job.StartDeadlineMs == 0 ? null : Times.ToDuration(job.StartDeadlineMs),
             OnSuccess = ToFollowUpSpec(job.OnSuccess),
             OnDead = ToFollowUpSpec(job.OnDead),
-            After = job.After.IsEmpty ? null : Dependencies.Parser.ParseFrom(job.After.Span),
+            After = job.After.IsEmpty ? null : V1.Dependencies.Parser.ParseFrom(job.After.Span),
             Unique = PolicyMapper.ToMessage(job.Unique),
             Delivery = V1.Delivery.AtLeastOnce,
         };

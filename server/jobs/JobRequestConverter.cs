@@ -29,8 +29,10 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     /// <summary>Validates one job. If there is no error, <paramref name="spec"/> is the job to propose.</summary>
     /// <param name="timeZone">See <see cref="JobBody.TimeZone"/>.</param>
     /// <param name="owner">Overrides <see cref="OwnerId"/>.</param>
+    /// <param name="lineage">Set for a child.</param>
     public ApiError? ValidateAndConvert(
-        WireSpec? job, string field, out NewJob spec, string timeZone = "", long? owner = null)
+        WireSpec? job, string field, out NewJob spec, string timeZone = "", long? owner = null,
+        JobLineage? lineage = null)
     {
         spec = default;
         if (job is null)
@@ -55,7 +57,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
                 $"{field}.{lateField}", "it is too far in the future. The limit is 33 years after cluster creation.");
         }
 
-        spec = ToNewJob(job, queue, timeZone, owner ?? OwnerId);
+        spec = ToNewJob(job, queue, timeZone, owner ?? OwnerId, lineage);
         var nonPayloadBytes =
             spec.Spec.OnSuccess.Length + spec.Spec.OnDead.Length - (GetTotalPayloadBytes(job) - job.Payload.Length);
         return nonPayloadBytes > Limits.MaxFollowUpMetadataBytes
@@ -119,7 +121,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
         : job.Id.Length > 0
             ? ApiErrors.InvalidField($"{field}.id", "it must be empty: the cluster assigns the job's ID.")
         : job.Batch.Length > 0
-            ? ApiErrors.InvalidField($"{field}.batch", "it must be empty: it joins its parent's batch.")
+            ? ApiErrors.InvalidField($"{field}.batch", "it must be empty: it joins its predecessor's batch.")
         : job.Unique is { Version: not 0 }
             ? ApiErrors.InvalidField($"{field}.unique.version", "a follow-up cannot have a version. Omit it.")
         : ResumeRequests.ValidateTemplate(field, job, "a follow-up")
@@ -146,7 +148,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
         job is null ? 0 : job.Payload.Length + GetTotalPayloadBytes(job.OnSuccess) + GetTotalPayloadBytes(job.OnDead);
 
     // Returns the field path of a follow-up whose due time is too far ahead, or null. This is checked at submission
-    // because the engine would reject the follow-up only after its parent job finishes.
+    // because the engine would reject the follow-up only after its predecessor finishes.
     private string? FindTooDistantDueField(WireSpec? next, string field)
     {
         if (next is null)
@@ -163,7 +165,8 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     private ApiError? AuthorizeShellCommands(WireSpec job) => caller.CheckCommandRole(
         HasShellCommand(job), ns);
 
-    private static bool HasShellCommand(WireSpec? job) => job is not null
+    /// <summary>Whether the job or any of its follow-ups is a command.</summary>
+    public static bool HasShellCommand(WireSpec? job) => job is not null
         && (ShellJobDetector.HasCommand(job.Type, job.ContentType)
             || HasShellCommand(job.OnSuccess) || HasShellCommand(job.OnDead));
 
@@ -176,7 +179,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
         _ => null,
     };
 
-    private NewJob ToNewJob(WireSpec job, string queue, string timeZone, long owner)
+    private NewJob ToNewJob(WireSpec job, string queue, string timeZone, long owner, JobLineage? lineage)
     {
         var body = new ArrayBufferWriter<byte>(72 + job.Payload.Length);
         var spec = new NewJob
@@ -186,7 +189,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
             QueueIndex = GetOrAddQueueIndex(queue),
             DueMs = GetDueOrDelayMs(job),
             DueIsDelay = job.WhenCase != WireSpec.WhenOneofCase.Due,
-            Spec = ToEngineSpec(job, body, timeZone),
+            Spec = ToEngineSpec(job, body, timeZone, lineage),
         };
         var hash = job.Batch.Length == 0
             ? ContentHash.MixInOwner(
@@ -198,12 +201,14 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
         return spec with { ContentHash = hash, Spec = spec.Spec with { Body = body.WrittenMemory } };
     }
 
-    private Engine.JobSpec ToEngineSpec(WireSpec job, ArrayBufferWriter<byte> body, string timeZone = "")
+    private Engine.JobSpec ToEngineSpec(
+        WireSpec job, ArrayBufferWriter<byte> body, string timeZone = "", JobLineage? lineage = null)
     {
         new JobBody(job.Type, job.ContentType, SortByKey(job.Headers), SortByKey(job.Labels), job.Payload.Memory)
         {
             Runbook = job.Runbook,
             TimeZone = timeZone,
+            Lineage = lineage,
         }.Write(body);
         return new Engine.JobSpec
         {

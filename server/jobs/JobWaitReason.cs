@@ -12,6 +12,9 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed class JobWaitReason(Replica node)
 {
+    /// <summary>Precedes the command that ends a reason, if that command makes the job due now.</summary>
+    public const string RunNowAdvice = "To run it now:";
+
     private const int MaxWorkersExamined = 1_000;
     private const int MaxWorkersScannedForTypes = 10;
     private const int MaxJobsAheadCounted = 1_000;
@@ -32,6 +35,8 @@ internal sealed class JobWaitReason(Replica node)
         var times = new RelativeTimes(epochUnixMs, node.Runtime.NowMs);
         return run.State switch
         {
+            RunState.Scheduled when run.FamilyWait != FamilyWait.None =>
+                FamilyWaitReason.Explain(node, job.Namespace, seq, run.FamilyWait, times.FormatTimeUntil(run.DueMs)),
             RunState.Scheduled => ExplainScheduled(job, in run, policy, times),
             RunState.Ready => ExplainReady(job, seq, run.QueueNumber, times),
             _ => ExplainLeased(job, in run, policy, times),
@@ -42,7 +47,7 @@ internal sealed class JobWaitReason(Replica node)
     {
         var last = job.History.FirstOrDefault();
         var when = times.FormatTimeUntil(run.DueMs);
-        var runNow = $"To run it now: {ShellCommand.For(job.Spec.Id, job.Namespace, "job reschedule --due +0s")}";
+        var runNow = $"{RunNowAdvice} {ShellCommand.For(job.Spec.Id, job.Namespace, "job reschedule --due +0s")}";
         return last?.Outcome switch
         {
             V1.AttemptOutcome.Unsupported when last.Error.Length > 0 =>
@@ -89,10 +94,11 @@ internal sealed class JobWaitReason(Replica node)
     }
 
     private string? ExplainUnreadableState(Job job, long seq, uint queue) =>
-        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { HasState: true }
+        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { HasStateOrGroups: true }
         && node.Runtime.ListQueueWorkers(queue, MaxWorkersExamined) is { Count: > 0 } workers
         && workers.All(static worker => worker is { HasReportedToLeader: true, ReadsSavedState: false })
-            ? $"It has saved state, which no worker on queue '{job.Spec.Queue}' can read. Upgrade the workers."
+            ? $"It has saved state or children, which no worker on queue '{job.Spec.Queue}' can read. "
+                + "Upgrade the workers."
             : null;
 
     private string ExplainWorkerWait(Job job, long seq, uint queue, QueueWaitReason reason)

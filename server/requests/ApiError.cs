@@ -21,7 +21,7 @@ internal sealed record ApiError(
         : this(code, reason, ErrorTrailer.TextOf(fields), facts) =>
         FieldViolations = fields;
 
-    public string Message { get; } = Truncate(Message, MaxMessageChars);
+    public string Message { get; private init; } = Truncate(Message, MaxMessageChars);
 
     /// <summary>The invalid fields. Empty if the error is not about fields.</summary>
     public FieldViolation[] FieldViolations { get; } = [];
@@ -35,6 +35,10 @@ internal sealed record ApiError(
         : other is null or { FieldViolations.Length: 0 } || one.FieldViolations.Length is 0 or >= MaxFieldViolations
             ? one
         : new ApiError(one.Code, one.Reason, [.. one.FieldViolations, .. other.FieldViolations], one.Details);
+
+    /// <summary>Returns the same error with a prefix for its message, and with more metadata.</summary>
+    public ApiError WithContext(string prefix, params (string Name, string Value)[] details) =>
+        this with { Message = Truncate(prefix + Message, MaxMessageChars), Details = [.. Details, .. details] };
 
     public RpcException ToException() => new(
         new Status(Code, Message), new Metadata { { ErrorTrailer.Name, ToTrailerBytes() } });

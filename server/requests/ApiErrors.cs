@@ -535,21 +535,12 @@ internal static class ApiErrors
         ("queue", queue));
 
     /// <summary>The job exists, but its state does not allow the requested change.</summary>
-    public static ApiError InvalidJobState(string id, RunState state)
-    {
-        var why = state switch
-        {
-            RunState.Leased => "a worker is running it. Wait for it to finish, or cancel it",
-            RunState.Scheduled =>
-                "it is suspended, so it cannot start over. First pause its queue and reschedule the job to now",
-            RunState.Unknown =>
-                "its worker was lost, and it may have already run. To run it again, set allow_duplicate_run "
-                + "(--allow-duplicate-run)",
-            _ => "it is dead. Requeue it first. To move it before it runs, pause its queue until then",
-        };
-        return new ApiError(StatusCode.FailedPrecondition, ErrorReason.InvalidState, $"Job '{id}': {why}.",
-            ("id", id), ("state", FormatJobState(state)));
-    }
+    /// <param name="id">The job's ID.</param>
+    /// <param name="state">The job's state.</param>
+    /// <param name="why">The reason and the fix, without a final period.</param>
+    public static ApiError InvalidJobState(string id, RunState state, string why) => new(
+        StatusCode.FailedPrecondition, ErrorReason.InvalidState, $"Job '{id}': {why}.",
+        ("id", id), ("state", FormatJobState(state)));
 
     /// <summary>A job in a final state cannot be modified.</summary>
     public static ApiError JobAlreadyFinished(string id, RunState state) => new(

@@ -12,6 +12,13 @@ internal readonly record struct LeaseHandle(string SessionIdText, FencingToken T
 {
     public SessionId Session => SessionIds.TryParse(SessionIdText, out var id) ? id : default;
 
+    /// <summary>Returns the leased run; null if the lease has ended, or belongs to another session.</summary>
+    public RunView? FindRun(JobEngine engine) =>
+        engine.Runs.FindStartedRun(JobSeq) is { State: RunState.Leased } run && run.LeaseToken == Token
+        && engine.Sessions.TryFindNumber(Session, out var session) && run.SessionNumber == session
+            ? run
+            : null;
+
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{SessionIdText}.{Token.Value}.{JobSeq}");
 

@@ -4,7 +4,7 @@ using Sched.V1;
 
 namespace Sched.Server.Requests;
 
-/// <summary>The errors of saves, suspensions, dependents and children.</summary>
+/// <summary>The errors of saves, suspensions and dependents.</summary>
 internal static class ResumeErrors
 {
     /// <summary>Returns null for a code of another feature.</summary>
@@ -22,28 +22,19 @@ internal static class ResumeErrors
             $"Cannot wait for batch '{what}', because it is open. Close it first.", ("batch", what)),
         ResultCode.WaitCycle => Cycle(
             "The job could wait for itself. A job with 'after' cannot join a batch that it or another job waits for, "
-                + "or take the unique key of an awaited job. No job can replace its parent, or wait behind its "
-                + "parent or a job that waits for its batch. Use another batch or key."),
+                + "or take the unique key of an awaited job. No job can replace its dependency, or wait behind a "
+                + "job that waits for its batch. Use another batch or key."),
         ResultCode.SingleAttempt => new(
             StatusCode.FailedPrecondition, ErrorReason.InvalidState,
-            "A job with only one attempt cannot save state or suspend, because it never starts again. Submit it with "
-                + "AT_LEAST_ONCE delivery and max_attempts of at least 2."),
+            "A job with only one attempt cannot save state, run steps or children, or suspend, because it never starts "
+                + "again. Submit it with AT_LEAST_ONCE delivery and max_attempts of at least 2."),
         ResultCode.TooManySuspensions => LimitReached(
             "suspensions",
             $"The job has reached the limit of {Limits.MaxSuspensionsPerJob:N0} suspensions. Wait for more jobs each "
                 + "time, or continue in a new job."),
-        ResultCode.TooManyChildren => LimitReached(
-            "children",
-            $"The parent has reached the limit of {Limits.MaxChildrenPerJob:N0} children. Use a batch instead."),
-        ResultCode.TooManySavedStates => TooManySavedStates(Limits.MaxSavedStates),
         ResultCode.TooManyWaitReferences => TooManyWaitReferences(Limits.MaxWaitReferences),
         _ => null,
     };
-
-    public static ApiError TooManySavedStates(long maxInCluster) => LimitReached(
-        "saved_states",
-        $"Too many jobs have saved state or children: the limit is {maxInCluster:N0} per cluster, and a namespace can "
-            + "use half of what the others leave. Retry when some have finished, or delete dead jobs.");
 
     public static ApiError TooManyWaitReferences(long maxInCluster) => LimitReached(
         "wait_references",
@@ -54,20 +45,20 @@ internal static class ResumeErrors
     public static ApiError LeaseLost(FencingToken token) =>
         ApiErrors.FromResultCode(ResultCode.LeaseLost, $"{token.Value}")!;
 
-    public static ApiError ParentRejected(string id) => new(
+    public static ApiError DependencyRejected(string id) => new(
         StatusCode.NotFound, ErrorReason.JobNotFound,
         $"Cannot wait for job '{id}', because it was rejected earlier in this request. Fix that job first.",
         ("id", id));
 
     public static ApiError SuspensionCycle() => Cycle(
-        "The job would wait for itself. It cannot wait for its own ID, its own batch, a job with the same key in its "
-            + "ordered queue, or anything that contains or waits for one of those. Wait for other jobs, or give them "
-            + "another key or queue.");
+        "The job would wait for itself. It cannot wait for its own ID, its own batch, an ancestor, a job with the same "
+            + "key in its ordered queue, or anything that contains or waits for one of those. Wait for other jobs, or "
+            + "give them another key or queue.");
 
     public static ApiError StaleSave(long number) => ApiErrors.InvalidField(
         "number", $"the lease already has a save with the number {number} or a higher one. Use a higher number.");
 
-    private static ApiError Cycle(string message) =>
+    public static ApiError Cycle(string message) =>
         new(StatusCode.FailedPrecondition, ErrorReason.DependencyCycle, message);
 
     private static ApiError LimitReached(string limit, string message) =>

@@ -213,6 +213,8 @@ internal sealed class NextRunChecker(
         return run.State switch
         {
             RunState.Leased => $"has been active {_timeFormatter.FormatSince(localTimeOf(run.LeasedAtMs))}",
+            RunState.Scheduled when run.FamilyWait != FamilyWait.None =>
+                $"is waiting for {(run.FamilyWait == FamilyWait.Children ? "its children" : "capacity")}",
             RunState.Scheduled when run.FailedAtMs > 0 =>
                 $"has failed and will be retried {_timeFormatter.FormatFuture(localTimeOf(run.DueMs))}",
             _ when queue != view.QueueNumber =>
@@ -229,7 +231,7 @@ internal sealed class NextRunChecker(
         {
             RunState.Leased when IsSlowRun(in run) => nowMs + (nowMs - run.LeasedAtMs),
             RunState.Leased => run.LeasedAtMs + typicalMs,
-            RunState.Scheduled => run.DueMs + typicalMs,
+            RunState.Scheduled => Math.Max(run.DueMs, nowMs) + typicalMs,
             _ when run.QueueNumber != view.QueueNumber => null,
             _ => _queue.LeasedCount < _workers.Sum(static worker => (long)worker.Slots)
                 ? nowMs + typicalMs

@@ -71,7 +71,7 @@ internal static class LeaseMessageWriter
             Write(output, Lease.HeadersFieldNumber, body.Headers);
             Write(output, Lease.LabelsFieldNumber, body.Labels);
             output.Write(Lease.PayloadFieldNumber, body.Payload.Span);
-            WriteParentResult(output, body.ParentResult);
+            WritePredecessorResult(output, body.PredecessorResult);
             WriteTimeZone(output, body.TimeZone, epochUnixMs + job.Occurrence?.FireTimeMs, zones);
         }
 
@@ -122,7 +122,7 @@ internal static class LeaseMessageWriter
         }
     }
 
-    private static void WriteParentResult(ProtobufOutput output, ReadOnlyMemory<byte> stored)
+    private static void WritePredecessorResult(ProtobufOutput output, ReadOnlyMemory<byte> stored)
     {
         if (!stored.IsEmpty)
         {

@@ -203,7 +203,7 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
             WaitTimedOut = delivered.HasWaitTimedOut,
             SaveNumber = delivered.SaveNumber,
         };
-        (leased.ParentResult, leased.ParentResultTruncated) = StoredResult.Decode(body.ParentResult);
+        (leased.ParentResult, leased.ParentResultTruncated) = StoredResult.Decode(body.PredecessorResult);
         foreach (var (name, value) in body.Headers)
         {
             leased.Headers.Add(name, value);

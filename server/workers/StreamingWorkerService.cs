@@ -38,6 +38,11 @@ internal abstract class StreamingWorkerService
 
     public abstract Task<ListAwaitedResponse> ListAwaited(ListAwaitedRequest request, ServerCallContext context);
 
+    public abstract Task<RunChildrenResponse> RunChildren(RunChildrenRequest request, ServerCallContext context);
+
+    public abstract Task<ListChildOutcomesResponse> ListChildOutcomes(
+        ListChildOutcomesRequest request, ServerCallContext context);
+
     public abstract Task<RenewSessionResponse> RenewSession(RenewSessionRequest request, ServerCallContext context);
 
     public abstract Task<SendOutputResponse> SendOutput(SendOutputRequest request, ServerCallContext context);
@@ -68,6 +73,10 @@ internal abstract class StreamingWorkerService
             binder, nameof(SaveState), service is null ? null : service.SaveState);
         AddUnaryMethod<ListAwaitedRequest, ListAwaitedResponse>(
             binder, nameof(ListAwaited), service is null ? null : service.ListAwaited);
+        AddUnaryMethod<RunChildrenRequest, RunChildrenResponse>(
+            binder, nameof(RunChildren), service is null ? null : service.RunChildren);
+        AddUnaryMethod<ListChildOutcomesRequest, ListChildOutcomesResponse>(
+            binder, nameof(ListChildOutcomes), service is null ? null : service.ListChildOutcomes);
         AddUnaryMethod<RenewSessionRequest, RenewSessionResponse>(
             binder, nameof(RenewSession), service is null ? null : service.RenewSession);
         AddUnaryMethod<SendOutputRequest, SendOutputResponse>(

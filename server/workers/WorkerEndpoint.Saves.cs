@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Sched.Engine;
 using Sched.Server.Jobs;
-using Sched.Server.Membership;
 using Sched.V1;
 
 namespace Sched.Server.Workers;
@@ -44,14 +43,18 @@ internal sealed partial class WorkerEndpoint
         var ns = node.GetSessionQueues(lease.Session) is [var first, ..] ? first.Space : "";
         var resolver = new TargetResolver(node, ns, caller);
         var save = new Engine.SaveState(
-            new LeaseRef(0, lease.JobSeq, lease.Token), request.Number, request.State.Memory, request.Step);
+            new LeaseRef(0, lease.JobSeq, lease.Token), request.Number, request.State.Memory, request.Step)
+        {
+            WithoutProgress = request.WithoutProgress,
+            ResumeLimits = node.ResumeLimiter.Limits,
+        };
         var names = request.Wait is null ? null : new TargetNames(request.Wait.Jobs, request.Wait.Batches);
         if (names is not null)
         {
             await resolver.LookUpAsync(ns.Length == 0 ? [] : [names]);
             var targets = resolver.GetTargets(names);
-            if (IsLeased(lease)
-                && await new WaitCycleDetector(node, lease.JobSeq).LeadsBackAsync(targets, caller.Seat, token))
+            if (node.Host.Read(lease.FindRun) is not null
+                && await new WaitCycleDetector(node, lease.JobSeq).FindAsync(targets, caller.Seat, token) is not null)
             {
                 throw ResumeErrors.SuspensionCycle().ToException();
             }
@@ -62,8 +65,6 @@ internal sealed partial class WorkerEndpoint
             };
         }
 
-        using var reservation = ReserveMemory(ns, lease, names);
-        ApiErrors.ThrowIf(reservation.Rejection);
         var result = await caller.Seat.WaitWithoutSeatAsync(node.Runtime.SaveStateAsync(lease.Session, save));
         var code = result.Code == ResultCode.Duplicate && names is null ? CheckDuplicate(save) : result.Code;
         await ThrowIfFailedAsync(
@@ -72,6 +73,7 @@ internal sealed partial class WorkerEndpoint
             $"{lease.Token.Value}");
         ApiErrors.ThrowIf(code switch
         {
+            ResultCode.WaitsForCapacity => null,
             ResultCode.InvalidState => ResumeErrors.StaleSave(request.Number),
             ResultCode.WaitCycle => ResumeErrors.SuspensionCycle(),
             _ => await resolver.ExplainAsync(code, names)
@@ -81,20 +83,9 @@ internal sealed partial class WorkerEndpoint
         {
             Cancelling = result.ReturnValue == 1,
             Duplicate = code == ResultCode.Duplicate,
+            WaitsForCapacity = code == ResultCode.WaitsForCapacity,
         };
     }
-
-    // A save with a lease that has ended adds nothing, and may repeat a suspension that has succeeded.
-    private ResumeLimiter.Reservation ReserveMemory(string ns, LeaseHandle lease, TargetNames? names)
-    {
-        var isLeased = IsLeased(lease);
-        var hasRow = node.Host.Read(engine => engine.SavedStates.Find(lease.JobSeq) is not null);
-        return node.ResumeLimiter.Reserve(
-            ns, references: isLeased ? names?.ReferenceCount ?? 0 : 0, savedStates: isLeased && !hasRow ? 1 : 0);
-    }
-
-    private bool IsLeased(LeaseHandle lease) => node.Host.Read(engine =>
-        engine.Runs.FindStartedRun(lease.JobSeq) is { State: RunState.Leased } run && run.LeaseToken == lease.Token);
 
     // The engine also reports a lower number as a duplicate, but the worker must not take such a save as stored.
     private ResultCode CheckDuplicate(Engine.SaveState save) =>

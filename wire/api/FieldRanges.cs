@@ -133,6 +133,12 @@ public static class FieldRanges
         public static NumberRange PageSize => new(1, 1_000);
     }
 
+    public static class ListChildOutcomesRequest
+    {
+        public static NumberRange NameLength => new(1, 128);
+        public static NumberRange FirstIndex => new(0, 10_000);
+    }
+
     public static class ListJobsRequest
     {
         public static NumberRange PageSize => new(1, 1_000);
@@ -252,6 +258,15 @@ public static class FieldRanges
         public static DurationRange Delays => new(1, 2_592_000_000);
         public static NumberRange DelaysLength => new(0, 16);
         public static DurationRange MaxAge => new(1_000, 31_536_000_000);
+    }
+
+    public static class RunChildrenRequest
+    {
+        public static NumberRange NameLength => new(1, 128);
+        public static NumberRange Count => new(0, 10_000);
+        public static NumberRange HashLength => new(0, 32);
+        public static NumberRange FirstIndex => new(0, 10_000);
+        public static NumberRange JobsLength => new(0, 1_000);
     }
 
     public static class SaveStateRequest

@@ -58,7 +58,8 @@ internal static class RequestMemoryEstimate
         var bytes = isJson
             ? JsonMemoryEstimate.EstimateBytes(request, input.Json)
             : EstimateMessageBytes(ref reader, reader.Length, input.Shape, depth: 0);
-        var isBulk = input.Type == SubmitJobsRequest.Descriptor || input.Type == WorkerMessage.Descriptor;
+        var isBulk = input.Type == SubmitJobsRequest.Descriptor || input.Type == RunChildrenRequest.Descriptor
+            || input.Type == WorkerMessage.Descriptor;
         return Math.Max(0, bytes - (isBulk ? BulkAllowanceBytes : RequestAllowanceBytes));
     }
 

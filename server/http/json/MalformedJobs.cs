@@ -38,7 +38,7 @@ internal sealed class MalformedJobs
             {
                 foreach (var (position, job, _) in _errors)
                 {
-                    request.Jobs[position] = new() { Id = job.Id, Batch = job.Batch, ParentLease = job.ParentLease };
+                    request.Jobs[position] = new() { Id = job.Id, Batch = job.Batch };
                 }
 
                 return request;

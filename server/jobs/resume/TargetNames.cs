@@ -8,7 +8,7 @@ internal sealed record TargetNames(IReadOnlyList<string> Jobs, IReadOnlyList<str
     /// <summary>What a wait for these targets counts toward <see cref="Engine.Limits.MaxWaitReferences"/>.</summary>
     public int ReferenceCount => (2 * Jobs.Count) + Batches.Count;
 
-    /// <summary>Returns a job's parents; null if it has none.</summary>
+    /// <summary>Returns a job's dependencies; null if it has none.</summary>
     public static TargetNames? FromJob(V1.JobSpec job) =>
         job.After is { } after ? new(after.Jobs, after.Batches) : null;
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Sched.Engine;
 using Sched.Server.Membership;
 using Sched.Server.Storage;
@@ -36,30 +35,24 @@ internal sealed class TargetResolver(Replica node, string ns, Caller caller)
     public WaitTarget[] GetTargets(TargetNames names) =>
         [.. List(names).Select(target => new WaitTarget(_seqsByName.GetValueOrDefault(target), target.IsBatch))];
 
-    /// <summary>Adds the parents of a dependent, and the lease and the derived ID of a child.</summary>
-    /// <param name="job">The validated request, whose parents have been looked up.</param>
+    /// <summary>Adds the dependencies of a dependent.</summary>
+    /// <param name="job">The validated request, whose dependencies have been looked up.</param>
     /// <param name="converted">The same job in the engine's form.</param>
-    /// <param name="rejectedParent">The ID of a parent that counts as missing; null for none.</param>
-    public NewJob Resolve(V1.JobSpec job, NewJob converted, string? rejectedParent)
+    /// <param name="rejectedId">The ID of a dependency that counts as missing; null for none.</param>
+    public NewJob Resolve(V1.JobSpec job, NewJob converted, string? rejectedId)
     {
-        if (TargetNames.FromJob(job) is { } names)
+        if (TargetNames.FromJob(job) is not { } names)
         {
-            var targets = GetTargets(names);
-            if (rejectedParent is not null)
-            {
-                targets[job.After.Jobs.IndexOf(rejectedParent)] = new WaitTarget(0, IsBatch: false);
-            }
-
-            var kind = (WaitKind)ResumeRequests.GetFailurePolicy(job.After);
-            converted = converted with { Parents = new Parents(targets, kind) };
+            return converted;
         }
 
-        return !LeaseHandle.TryParse(job.ParentLease, out var lease) ? converted : converted with
+        var targets = GetTargets(names);
+        if (rejectedId is not null)
         {
-            Id = node.Host.Read(
-                engine => engine.SavedStates.CreateChildId(lease.JobSeq, Encoding.UTF8.GetBytes(job.Id))),
-            ChildOf = new LeaseRef(node.Runtime.FindSessionNumber(lease.SessionIdText) ?? 0, lease.JobSeq, lease.Token),
-        };
+            targets[job.After.Jobs.IndexOf(rejectedId)] = new WaitTarget(0, IsBatch: false);
+        }
+
+        return converted with { Dependencies = new(targets, (WaitKind)ResumeRequests.GetFailurePolicy(job.After)) };
     }
 
     /// <summary>Returns an error that names the target which caused a rejection; null for any other result.</summary>

@@ -15,23 +15,24 @@ internal static class TargetWaitReason
         if (wait.Kind == WaitKind.Suspension)
         {
             var timeout = times.FormatTimeUntil(Times.ToMsRoundedUp(job.DueAt) - times.EpochUnixMs);
-            return $"Its handler is waiting for other jobs. {progress} The wait times out {timeout}. To run it now: "
+            return $"Its handler is waiting for other jobs. {progress} The wait times out {timeout}. "
+                + $"{JobWaitReason.RunNowAdvice} "
                 + ShellCommand.For(job.Spec.Id, job.Namespace, "job reschedule --due +0s");
         }
 
         return wait.Kind == WaitKind.WaitOnFailure
             && Array.Exists(wait.Targets, static each => each.Status == TargetStatus.Failed)
-                ? ExplainFailedParent(job)
-                : $"It is waiting for its parents. {progress}";
+                ? ExplainFailedDependency(job)
+                : $"It is waiting for its dependencies. {progress}";
     }
 
-    private static string ExplainFailedParent(V1.Job job) =>
+    private static string ExplainFailedDependency(V1.Job job) =>
         job.WaitsFor.FirstOrDefault(static each => each.Status == V1.TargetStatus.TargetFailed) switch
         {
-            { Job.Length: > 0 } parent => $"Its parent '{parent.Job}' has failed. Cancel this job, or run: "
-                + ShellCommand.For(parent.Job, job.Namespace, "job requeue"),
-            { } parent => $"Its parent batch '{parent.Batch}' has failed. Cancel this job, requeue the batch's dead "
-                + $"jobs, or run: {ShellCommand.For(parent.Batch, job.Namespace, "batch accept")}",
-            _ => "One of its parents has failed. It waits until that parent is requeued and succeeds.",
+            { Job.Length: > 0 } failed => $"Its dependency '{failed.Job}' has failed. Cancel this job, or run: "
+                + ShellCommand.For(failed.Job, job.Namespace, "job requeue"),
+            { } failed => $"It depends on batch '{failed.Batch}', which has failed. Cancel this job, requeue the "
+                + $"batch's dead jobs, or run: {ShellCommand.For(failed.Batch, job.Namespace, "batch accept")}",
+            _ => "One of its dependencies has failed. It waits until that dependency is requeued and succeeds.",
         };
 }

@@ -18,6 +18,7 @@ internal sealed class WaitReader(Replica node)
         if (saved is { HasState: true } && !message.Deleted)
         {
             (message.SavedState, message.Step) = (ByteString.CopyFrom(saved.State.Span), saved.Step);
+            message.Steps.Add(StepParser.Parse(saved.State));
         }
 
         if (wait is null || message.State != JobState.Scheduled)
@@ -52,25 +53,23 @@ internal sealed class WaitReader(Replica node)
     /// <summary>Returns the outcomes that a leased job has waited for; null if the lease has ended.</summary>
     public async Task<ListAwaitedResponse?> ListAwaitedAsync(LeaseHandle lease)
     {
-        var session = node.Runtime.FindSessionNumber(lease.SessionIdText);
-        var (isLeased, parents, suspension) = node.Host.Read(engine => (
-            engine.Runs.FindStartedRun(lease.JobSeq) is { State: RunState.Leased } run
-                && run.LeaseToken == lease.Token && run.SessionNumber == session,
-            engine.Waits.FindParents(lease.JobSeq), engine.Waits.FindSuspension(lease.JobSeq)));
+        var (isLeased, dependencies, suspension) = node.Host.Read(engine => (
+            lease.FindRun(engine) is not null,
+            engine.Waits.FindDependencies(lease.JobSeq), engine.Waits.FindSuspension(lease.JobSeq)));
         if (!isLeased)
         {
             return null;
         }
 
         var response = new ListAwaitedResponse { TimedOut = suspension is { HasTimedOut: true } };
-        response.Parents.Add(await ReadOutcomesAsync(parents?.Targets ?? []));
+        response.Dependencies.Add(await ReadOutcomesAsync(dependencies?.Targets ?? []));
         response.Targets.Add(await ReadOutcomesAsync(suspension?.Targets ?? []));
         return response;
     }
 
     private static WaitView? FindCurrentWait(JobEngine engine, long seq) =>
         engine.Waits.FindSuspension(seq) is { HasEnded: false } suspension ? suspension
-        : engine.Waits.FindParents(seq) is { HasEnded: false } parents ? parents
+        : engine.Waits.FindDependencies(seq) is { HasEnded: false } dependencies ? dependencies
         : null;
 
     private static AwaitedTarget ToMessage(TargetView view, string id) => new()

@@ -36,6 +36,7 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
         var condition =
             node.Host.Read(engine => JobCondition.FromFilter(filter, change.StartCommand.Namespace, engine));
         condition.MaxJobSeq = change.LastRunSeqAtStart;
+        await FamilySearch.NarrowConditionAsync(node, condition, change.StartCommand.Namespace);
 
         // Once time has been set back, the lists of failures are no longer ordered by time.
         if (node.Host.Read(static engine => engine.Clock.RewindCount) == 0)

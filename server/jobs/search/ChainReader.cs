@@ -17,9 +17,9 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
     private readonly JobOriginReader _originReader = new(node);
     private readonly JobChain _chain = new();
 
-    // The path from the first job to the requested job, by parent. A parent that was requeued no longer refers to the
+    // The path from the first job to the requested job, by predecessor. A job that was requeued no longer refers to the
     // follow-up of its earlier failure.
-    private readonly Dictionary<(long Parent, bool IsOnDead), StoredJob> _childOnPathByParent = [];
+    private readonly Dictionary<(long PreviousSeq, bool IsOnDead), StoredJob> _nextOnPath = [];
 
     /// <summary>Returns null if the job neither is nor has a follow-up.</summary>
     public async Task<JobChain?> ReadChainAsync(string id)
@@ -29,23 +29,23 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
             return null;
         }
 
-        while (first.GetHeader("sched-parent") is { Length: > 0 } parentId
-            && _childOnPathByParent.Count < MaxChainSteps)
+        while (first.GetHeader("sched-parent") is { Length: > 0 } previousId
+            && _nextOnPath.Count < MaxChainSteps)
         {
-            if (await FindJobAsync(parentId) is not { } parent)
+            if (await FindJobAsync(previousId) is not { } previous)
             {
-                TryAddStep(
-                    CreateMissingStep(parentId, first.GetHeader("sched-parent-type")), parent: null, isOnDead: false);
+                var missing = CreateMissingStep(previousId, first.GetHeader("sched-parent-type"));
+                TryAddStep(missing, previous: null, isOnDead: false);
                 break;
             }
 
-            if (!parent.CanBeParentOf(first))
+            if (!previous.CanPrecede(first))
             {
                 break;
             }
 
-            _childOnPathByParent[(parent.Record.Seq, first.IsOnDeadFollowUp)] = first;
-            first = parent;
+            _nextOnPath[(previous.Record.Seq, first.IsOnDeadFollowUp)] = first;
+            first = previous;
         }
 
         await AddSubmittedJobAsync(
@@ -53,41 +53,41 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
         return _chain.Steps.Count > 1 ? _chain : null;
     }
 
-    private async Task AddSubmittedJobAsync(StoredJob job, int? parent, bool isOnDead)
+    private async Task AddSubmittedJobAsync(StoredJob job, int? previous, bool isOnDead)
     {
-        if (TryAddStep(ToChainStep(job), parent, isOnDead) is { } index)
+        if (TryAddStep(ToChainStep(job), previous, isOnDead) is { } index)
         {
             await AddFollowUpAsync(job, index, isOnDead: true);
             await AddFollowUpAsync(job, index, isOnDead: false);
         }
     }
 
-    private async Task AddFollowUpAsync(StoredJob parent, int index, bool isOnDead)
+    private async Task AddFollowUpAsync(StoredJob previous, int index, bool isOnDead)
     {
-        var template = parent.GetFollowUpTemplate(isOnDead);
-        var isTriggered = isOnDead ? parent.HasFailed : parent.Outcome.State == RunState.Succeeded;
-        if (_childOnPathByParent.TryGetValue((parent.Record.Seq, isOnDead), out var known))
+        var template = previous.GetFollowUpTemplate(isOnDead);
+        var isTriggered = isOnDead ? previous.HasFailed : previous.Outcome.State == RunState.Succeeded;
+        if (_nextOnPath.TryGetValue((previous.Record.Seq, isOnDead), out var known))
         {
             await AddSubmittedJobAsync(known, index, isOnDead);
         }
         else if (isTriggered && !template.IsEmpty)
         {
-            await AddTriggeredFollowUpAsync(parent, index, isOnDead);
+            await AddTriggeredFollowUpAsync(previous, index, isOnDead);
         }
         else if (!isOnDead)
         {
-            var isLive = parent.Run.State != RunState.None;
+            var isLive = previous.Run.State != RunState.None;
             AddPlannedSteps(template, index, isOnDead, isLive ? ChainStepStatus.Pending : ChainStepStatus.Skipped);
         }
     }
 
-    private async Task AddTriggeredFollowUpAsync(StoredJob parent, int index, bool isOnDead)
+    private async Task AddTriggeredFollowUpAsync(StoredJob previous, int index, bool isOnDead)
     {
         // Read the engine first, then the store, so that a follow-up that is submitted in between is found.
-        var isPending = node.Host.Read(engine => engine.History.HasPendingFollowUp(parent.Record.Seq));
+        var isPending = node.Host.Read(engine => engine.History.HasPendingFollowUp(previous.Record.Seq));
         var (id, template) =
-            (_originReader.GetFollowUpId(parent.Record, parent.Outcome), parent.GetFollowUpTemplate(isOnDead));
-        if (await FindJobAsync(id) is { } next && next.Body.Owner == parent.Body.Owner)
+            (_originReader.GetFollowUpId(previous.Record, previous.Outcome), previous.GetFollowUpTemplate(isOnDead));
+        if (await FindJobAsync(id) is { } next && next.Body.Owner == previous.Body.Owner)
         {
             await AddSubmittedJobAsync(next, index, isOnDead);
         }
@@ -103,19 +103,19 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
     }
 
     // Adds a step that has no job, and the steps that would follow its success.
-    private void AddPlannedSteps(ReadOnlyMemory<byte> template, int? parent, bool isOnDead, ChainStepStatus status)
+    private void AddPlannedSteps(ReadOnlyMemory<byte> template, int? previous, bool isOnDead, ChainStepStatus status)
     {
-        while (!template.IsEmpty && parent is not null)
+        while (!template.IsEmpty && previous is not null)
         {
             var job = FollowUpTemplate.Read(template).Job;
-            parent = TryAddStep(
-                new ChainStep { Type = JobBody.Read(job.Body).Type, Status = status }, parent, isOnDead);
+            previous = TryAddStep(
+                new ChainStep { Type = JobBody.Read(job.Body).Type, Status = status }, previous, isOnDead);
             (template, isOnDead) = (job.OnSuccess, false);
         }
     }
 
     // Returns the step's index; null if the chain is full.
-    private int? TryAddStep(ChainStep step, int? parent, bool isOnDead)
+    private int? TryAddStep(ChainStep step, int? previous, bool isOnDead)
     {
         if (_chain.Steps.Count == MaxChainSteps)
         {
@@ -123,7 +123,7 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
             return null;
         }
 
-        if (parent is { } index)
+        if (previous is { } index)
         {
             (step.Parent, step.OnDead) = (index, isOnDead);
         }
@@ -193,9 +193,9 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mapp
             isOnDead ? Record.Spec.OnDead : Record.Spec.OnSuccess;
 
         // A submitter can set any header, and must not learn about another owner's jobs that way.
-        public bool CanBeParentOf(StoredJob child) =>
-            Record.Seq < child.Record.Seq && Body.Owner == child.Body.Owner
-            && GetFollowUpTemplate(child.IsOnDeadFollowUp) is { IsEmpty: false } template
-            && JobBody.Read(FollowUpTemplate.Read(template).Job.Body).Type == child.Body.Type;
+        public bool CanPrecede(StoredJob next) =>
+            Record.Seq < next.Record.Seq && Body.Owner == next.Body.Owner
+            && GetFollowUpTemplate(next.IsOnDeadFollowUp) is { IsEmpty: false } template
+            && JobBody.Read(FollowUpTemplate.Read(template).Job.Body).Type == next.Body.Type;
     }
 }

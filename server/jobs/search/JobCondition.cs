@@ -13,10 +13,12 @@ internal sealed class JobCondition
 
     private readonly JobFilter _filter;
     private readonly byte[] _payloadSubstring;
+    private readonly long _parentIdHash;
 
     private JobCondition(JobFilter filter, uint ns, long epochUnixMs)
     {
         (_filter, _payloadSubstring) = (filter, Encoding.UTF8.GetBytes(filter.Payload));
+        _parentIdHash = filter.Parent.Length == 0 ? 0 : JobLineage.HashId(filter.Parent);
         NamespaceId = ns;
         SinceMs = filter.Since is { } since ? Times.ToMsRoundedUp(since) - epochUnixMs : long.MinValue;
         UntilMs = filter.Until is { } until ? Times.ToMsRoundedUp(until) - epochUnixMs : long.MaxValue;
@@ -34,6 +36,20 @@ internal sealed class JobCondition
     public long? BatchId { get; private init; }
 
     public string BatchName => _filter.Batch;
+
+    /// <summary>The ID of the job whose descendants match; empty for all jobs.</summary>
+    public string ParentId => _filter.Parent;
+
+    /// <summary>
+    /// The job that has <see cref="ParentId"/> now; 0 for none. The descendants of an earlier job with that ID then
+    /// match instead.
+    /// </summary>
+    public long ParentSeq { get; set; }
+
+    public bool OnlyDirectChildren => _filter.DirectChildren;
+
+    /// <summary>If they are known, the only jobs that can match, in ascending order. Never empty.</summary>
+    public long[]? ChildSeqs { get; set; }
 
     /// <summary>The ID prefix; empty for all jobs.</summary>
     public string IdPrefix => _filter.IdPrefix;
@@ -83,7 +99,7 @@ internal sealed class JobCondition
         && _filter.Key.Length == 0 && !(FiltersByPrefetchState && (RequiresFailedAttempt || ExcludesFailedJobs))
         && ScheduleName.Length == 0 && _filter.Labels.Count == 0 && _payloadSubstring.Length == 0
         && !_filter.MaybeDuplicated && IdPrefix.Length == 0 && BatchId is null && WorkerName.Length == 0
-        && _filter.IdOrKeyContains.Length == 0 && !OnlyKeyBlockingJobs;
+        && _filter.IdOrKeyContains.Length == 0 && !OnlyKeyBlockingJobs && ParentId.Length == 0;
 
     public bool IncludesUnfinished => StateMask == 0 || (StateMask & UnfinishedStateMask) != 0;
 
@@ -178,6 +194,11 @@ internal sealed class JobCondition
                 "filter.prefetched", "it contradicts filter.running. To match both, use the state LEASED.");
         }
 
+        if (filter is { DirectChildren: true, Parent.Length: 0 })
+        {
+            return ApiErrors.InvalidField("filter.direct_children", "it requires filter.parent.");
+        }
+
         return FieldValidator.ValidateTime("filter.since", filter.Since)
             | FieldValidator.ValidateTime("filter.until", filter.Until)
             | FieldValidator.ValidateKey("filter.queue", filter.Queue)
@@ -186,6 +207,7 @@ internal sealed class JobCondition
             | FieldValidator.ValidateKey("filter.id_prefix", filter.IdPrefix)
             | FieldValidator.ValidateKey("filter.schedule", filter.Schedule)
             | FieldValidator.ValidateKey("filter.batch", filter.Batch)
+            | FieldValidator.ValidateKey("filter.parent", filter.Parent)
             | ValidateTextLength("filter.worker", filter.Worker)
             | ValidateTextLength("filter.id_or_key_contains", filter.IdOrKeyContains)
             | FieldValidator.ValidateKey("filter.fingerprint", filter.Fingerprint)
@@ -260,7 +282,7 @@ internal sealed class JobCondition
         }
 
         if (_filter.Type.Length == 0 && !_filter.WithoutCommands && _filter.Labels.Count == 0
-            && _payloadSubstring.Length == 0)
+            && _payloadSubstring.Length == 0 && ParentId.Length == 0)
         {
             return true;
         }
@@ -268,9 +290,13 @@ internal sealed class JobCondition
         var body = JobBody.Read(job.Spec.Body);
         return (_filter.Type.Length == 0 || body.Type == _filter.Type)
             && !(_filter.WithoutCommands && ShellJobDetector.HasCommand(job.Spec))
+            && (ParentId.Length == 0 || (job.Seq > ParentSeq && IsDescendant(body.Lineage)))
             && HasAllLabels(body.Labels, _filter.Labels)
             && body.Payload.Span.IndexOf(_payloadSubstring) >= 0;
     }
+
+    private bool IsDescendant(JobLineage? lineage) => lineage is not null
+        && (OnlyDirectChildren ? lineage.ParentId == ParentId : lineage.Ancestors.Contains(_parentIdHash));
 
     private bool MatchesIdOrKeySubstring(in JobRecord job) =>
         job.FormatId().Contains(_filter.IdOrKeyContains, StringComparison.OrdinalIgnoreCase)

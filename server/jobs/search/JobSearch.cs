@@ -33,6 +33,7 @@ internal sealed class JobSearch
             : condition.BatchId is not null ? new BatchJobList(node.Host, condition, isLive: true)
             : condition.RequiresFailedAttempt ? new RetryingJobList(node.Host, condition, isOldestFirst)
             : newestOutcome is not null ? new ScheduleRunList(node.Host, condition)
+            : condition.ChildSeqs is not null ? new ChildList(node.Host, condition, isLive: true)
             : condition.SingleUnfinishedState is { } state ? new SingleStateList(node, condition, state)
             : new UnfinishedList(node.Host, condition);
         var pages = new HistoryPages(node);
@@ -41,6 +42,8 @@ internal sealed class JobSearch
             : condition.FinishedMustBeDead ? new DeadList(node, pages, condition, isOldestFirst)
             : newestOutcome is { } newest && ScheduleOutcomeList.CanResumeFrom(cursor)
                 ? new ScheduleOutcomeList(pages, condition, newest)
+            : condition.ScheduleName.Length == 0 && ChildList.ListsFinishedJobs(condition, cursor)
+                ? new ChildList(node.Host, condition, isLive: false)
             : new FinishedList(pages, condition);
         ResumeCursor = cursor;
     }
@@ -49,9 +52,10 @@ internal sealed class JobSearch
     public SearchCursor? ResumeCursor { get; private set; }
 
     /// <summary>
-    /// The finish time that the search has scanned back to; null while it is still scanning unfinished jobs.
+    /// The finish time that the search has scanned back to; null while it is still scanning unfinished jobs, or if it
+    /// lists children in their own order.
     /// </summary>
-    public long? ScannedBackToMs { get; private set; }
+    public long? ScannedBackToMs { get => _finishedList is ChildList ? null : field; private set; }
 
     /// <summary>The number of jobs scanned so far.</summary>
     public int ScannedCount { get; private set; }

@@ -129,6 +129,7 @@ internal sealed class JobSearchRunner(Replica node)
             var live = mapper.MapUnfinishedJob(found.Job, queue, found.UnfinishedRun);
             live.Error = found.ErrorOrResultText;
             live.Prefetched = PrefetchedJobs.IsPrefetched(node, found.UnfinishedRun);
+            live.HasChildren = JobLookup.HasChildren(node, found.Job.Seq);
             if (found.LastFailedAttempt.Session != 0)
             {
                 live.History.Add(mapper.ToMessage(

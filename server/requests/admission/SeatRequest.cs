@@ -29,6 +29,7 @@ internal readonly record struct SeatRequest(AdmissionClass Class, int Items = 1)
         SubmitJobsRequest many => (int)Math.Min(
             int.MaxValue,
             many.Jobs.Sum(CountJobs) + ((long)(many.Block?.Lengths.Count ?? 0) * CountJobs(many.Block?.Common))),
+        RunChildrenRequest children => 1 + children.Jobs.Sum(CountJobs),
         OpenBatchRequest open => 1 + CountJobs(open.OnSuccess) + CountJobs(open.OnFinish),
         SaveStateRequest save => 1 + (save.Wait is { } wait ? wait.Jobs.Count + wait.Batches.Count : 0),
         WorkerMessage message => 1 + (message.Ack?.Count ?? 0) + (message.Ack?.Items.Count ?? 0)
