@@ -65,9 +65,13 @@ internal static class LimitReference
             nameof(BatchQuotaPerJob), nameof(QuotaBytesPerBatch))),
         ("Saved state, dependencies and suspensions", InEngine(
             nameof(MaxSavedStateBytes), nameof(MaxSavedStates), nameof(MaxWaitReferences),
-            nameof(MaxWaitTargets), nameof(MaxChildrenPerJob),
+            nameof(MaxWaitTargets), nameof(MaxFailuresPerJob),
             nameof(MaxSuspensionsPerJob), nameof(MinSuspensionMs), nameof(DefaultSuspensionMs),
             nameof(MaxSuspensionMs), nameof(QuotaBytesPerWaitTarget))),
+        ("Children", InEngine(
+            nameof(MaxChildrenPerGroup), nameof(MaxChildrenPerJob), nameof(MaxGroupsPerJob), nameof(MaxFamilyDepth),
+            nameof(MaxChildErrorBytes), nameof(MinChildRetryMs), nameof(MaxChildRetryMs),
+            nameof(PrecedenceTimeoutMs))),
         ("Namespaces", InEngine(
             nameof(DefaultQueueQuota), nameof(DefaultScheduleQuota), nameof(MaxPoliciesPerNamespace),
             nameof(MaxRunningBulkOperations))),
