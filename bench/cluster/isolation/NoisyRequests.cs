@@ -51,11 +51,16 @@ internal sealed class NoisyRequests(NoisyState state)
     private static IMessage[]? ForJobReads(string rpc) => rpc switch
     {
         "GetJobByUniqueKey" => [new GetJobByUniqueKeyRequest { UniqueKey = "unique" }],
-        "GetJob" => [new GetJobRequest { Id = Dependent }, new GetJobRequest { Id = "parent0", WithChain = true }],
-        "WatchJob" => [new WatchJobRequest { Id = Dependent }, new WatchJobRequest { Id = "parent0" }],
-        "ListAttempts" => [new ListAttemptsRequest { Id = "parent0" }],
+        "GetJob" => [new GetJobRequest { Id = Dependent }, new GetJobRequest { Id = "dependency0", WithChain = true }],
+        "WatchJob" => [new WatchJobRequest { Id = Dependent }, new WatchJobRequest { Id = "dependency0" }],
+        "ListAttempts" => [new ListAttemptsRequest { Id = "dependency0" }],
         "GetOutput" => [new GetOutputRequest { Id = Dependent }],
-        "ListJobs" => [new ListJobsRequest { PageSize = Count }, new ListJobsRequest { Filter = SearchAllPayloads() }],
+        "ListJobs" =>
+        [
+            new ListJobsRequest { PageSize = Count },
+            new ListJobsRequest { Filter = SearchAllPayloads() },
+            new ListJobsRequest { PageSize = Count, Filter = new() { Parent = Dependent } },
+        ],
         "CountJobs" => [new CountJobsRequest { Filter = SearchAllPayloads(), WithErrors = true }],
         "GetJobTypeStats" => [new GetJobTypeStatsRequest { Window = Duration.FromTimeSpan(TimeSpan.FromDays(7)) }],
         "GetBulkOperation" => [new GetBulkOperationRequest { Id = "bulk" }],
@@ -184,10 +189,17 @@ internal sealed class NoisyRequests(NoisyState state)
                 Lease = state.EndedLease,
                 Number = 1,
                 State = ByteString.CopyFrom(new byte[4_096]),
-                Wait = new() { Jobs = { JobIds.Take(MaxParents) } },
+                Wait = new() { Jobs = { JobIds.Take(MaxDependencies) } },
             },
         ],
         "ListAwaited" => [new ListAwaitedRequest { Lease = state.Lease }],
+        "RunChildren" =>
+        [
+            CreateChildrenCheck(
+                Enumerable.Range(0, Count).Select(static i => new JobSpec(CreateDependent(i)) { Id = "" })),
+            CreateChildrenCheck(Enumerable.Repeat(CreateLargeJob(), 40)),
+        ],
+        "ListChildOutcomes" => [new ListChildOutcomesRequest { Lease = state.Lease, Name = Group }],
         "RenewSession" => [new RenewSessionRequest { Session = state.Session }],
         "SendOutput" => [CreateOutput()],
         "ListWorkers" => [new ListWorkersRequest { PageSize = Count, JobsPerWorker = 100 }],
@@ -226,7 +238,7 @@ internal sealed class NoisyRequests(NoisyState state)
     {
         Id = $"waiting{number}",
         Type = "t",
-        After = new() { Jobs = { JobIds.Skip(number % 10 * MaxParents).Take(MaxParents) } },
+        After = new() { Jobs = { JobIds.Skip(number % 10 * MaxDependencies).Take(MaxDependencies) } },
     };
 
     // The schedule has 40,000 fire times.
@@ -265,6 +277,10 @@ internal sealed class NoisyRequests(NoisyState state)
             },
         },
     };
+
+    // Creating the children would end the lease, and a repeated request would then cost nothing.
+    private RunChildrenRequest CreateChildrenCheck(IEnumerable<JobSpec> children) =>
+        new() { Lease = state.Lease, Name = "new", Count = Count, Jobs = { children }, ValidateOnly = true };
 
     private SendOutputRequest CreateOutput()
     {

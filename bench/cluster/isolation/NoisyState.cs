@@ -6,7 +6,7 @@ namespace Sched.ClusterBench.Isolation;
 
 /// <summary>The objects of the noisy tenant that make its requests expensive.</summary>
 /// <param name="Session">A polling session that stays open.</param>
-/// <param name="Lease">Its lease of a job that has the most parents.</param>
+/// <param name="Lease">Its lease of a job that has the most dependencies, and a page of finished children.</param>
 /// <param name="EndedLease">One of its leases that has ended.</param>
 /// <param name="Changes">For each large schedule, the change that created it.</param>
 internal sealed record NoisyState(string Session, string Lease, string EndedLease, string[] Changes)
@@ -14,13 +14,15 @@ internal sealed record NoisyState(string Session, string Lease, string EndedLeas
     /// <summary>The number of objects of each kind, which is the most that one request can name.</summary>
     public const int Count = 1_000;
 
-    public const int MaxParents = 100;
+    public const int MaxDependencies = 100;
     public const string LargeQueue = "large";
     public const string PolledQueue = "polled";
     public const string Dependent = "dependent";
+    public const string Group = "children";
     public const string Holidays = "holidays";
 
     private const string RunningQueue = "running";
+    private const int Children = 256;
     private const int LargeJobsPerRequest = 25;
     private const int SmallQueues = 3_000;
 
@@ -51,7 +53,7 @@ internal sealed record NoisyState(string Session, string Lease, string EndedLeas
     {
         var jobs = new JobService.JobServiceClient(app);
         await SubmitAsync(jobs, JobIds.Select(static id => CreateLargeJob(id)));
-        await SubmitAsync(jobs, Names("polled", MaxParents).Select(static id => CreateLargeJob(id, PolledQueue)));
+        await SubmitAsync(jobs, Names("polled", MaxDependencies).Select(static id => CreateLargeJob(id, PolledQueue)));
         await Task.WhenAll(Names("batch").Select(name => jobs.OpenBatchAsync(new() { Name = name }).ResponseAsync));
         await SubmitAsync(
             jobs,
@@ -75,31 +77,42 @@ internal sealed record NoisyState(string Session, string Lease, string EndedLeas
 
     private static async Task<(string Lease, string EndedLease)> LeaseDependentAsync(CallInvoker app, string session)
     {
-        string[] parents = [.. Names("parent", MaxParents)];
+        string[] dependencies = [.. Names("dependency", MaxDependencies)];
         var dependent = CreateLargeJob(Dependent, RunningQueue);
-        dependent.After = new() { Jobs = { parents } };
-        await SubmitAsync(new(app), parents.Select(static id => CreateLargeJob(id, RunningQueue)).Append(dependent));
+        dependent.After = new() { Jobs = { dependencies } };
+        await SubmitAsync(
+            new(app), dependencies.Select(static id => CreateLargeJob(id, RunningQueue)).Append(dependent));
         var (workers, endedLease) = (new WorkerService.WorkerServiceClient(app), "");
         var poll = new PollJobsRequest
         {
             Queue = RunningQueue,
             Session = session,
-            Max = MaxParents,
+            Max = MaxDependencies,
             SessionTtl = new() { Seconds = TimeSpan.SecondsPerHour },
             Capabilities = { "saved_state" },
         };
+        var result = ByteString.CopyFrom(new byte[4_096]);
         while (true)
         {
             foreach (var job in (await workers.PollJobsAsync(poll)).Jobs)
             {
-                if (job.Id == Dependent)
+                if (job.Id != Dependent)
+                {
+                    await workers.AckLeaseAsync(new() { Lease = endedLease = job.Lease, Success = result });
+                }
+                else if (await RunChildrenAsync(workers, job.Lease) == ChildrenState.ChildrenFinished)
                 {
                     return (job.Lease, endedLease);
                 }
-
-                await workers.AckLeaseAsync(new() { Lease = endedLease = job.Lease, Success = ByteString.Empty });
             }
         }
+    }
+
+    private static async Task<ChildrenState> RunChildrenAsync(WorkerService.WorkerServiceClient workers, string lease)
+    {
+        var children = Enumerable.Repeat(new JobSpec { Type = "small" }, Children);
+        var request = new RunChildrenRequest { Lease = lease, Name = Group, Count = Children, Jobs = { children } };
+        return (await workers.RunChildrenAsync(request)).State;
     }
 
     private static async Task<string[]> PutSchedulesAsync(CallInvoker app, CallInvoker operate)

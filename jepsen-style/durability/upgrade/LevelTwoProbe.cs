@@ -43,11 +43,12 @@ internal sealed class LevelTwoProbe(ProductionCluster cluster, ApiTransport tran
     {
         var parent = await StartAsync(Spec("parent"));
         var (child, first, second) = (Spec("child"), Spec("first"), Spec("second"));
-        (child.Id, child.ParentLease) = ("child", parent.Lease);
+        child.Id = "";
         (first.After, second.After) = (new() { Jobs = { parent.Id } }, new() { Jobs = { first.Id } });
         await UseAsync(
-            "SubmitJob", new SubmitJobRequest { Job = child },
+            "RunChildren", new RunChildrenRequest { Lease = parent.Lease, Name = "group", Count = 1, Jobs = { child } },
             async () => (await FinishAsync(await LeaseAsync(child))).State == JobState.Succeeded);
+        parent = isEnabled ? await LeaseAsync(Spec("parent")) : parent;
         await UseAsync("SubmitJob", new SubmitJobRequest { Job = first }, () => IsWaitingAsync(first));
         await UseAsync("SubmitJobs", new SubmitJobsRequest { Jobs = { second } }, () => IsWaitingAsync(second));
         await FinishAsync(parent);

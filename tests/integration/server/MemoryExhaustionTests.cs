@@ -155,13 +155,13 @@ public sealed class MemoryExhaustionTests
 
     // Each request is 500 KB, and would add 20 MB to the engine.
     [Fact]
-    public async Task Dependents_with_many_parents_do_not_exhaust_memory()
+    public async Task Dependents_with_many_dependencies_do_not_exhaust_memory()
     {
         using var cluster = new ScheddCluster(1);
         var node = await StartWithCappedHeapAsync(cluster);
-        string[] parents = [.. Enumerable.Range(0, Engine.Limits.MaxWaitTargets).Select(static i => $"{i}")];
-        await node.Api.SubmitManyAsync(parents.Select(static id => new JobSpec { Id = id, Type = "t" }));
-        var first = new JobSpec { Id = "first", Type = "t", After = new() { Jobs = { parents } } };
+        string[] ids = [.. Enumerable.Range(0, Engine.Limits.MaxWaitTargets).Select(static i => $"{i}")];
+        await node.Api.SubmitManyAsync(ids.Select(static id => new JobSpec { Id = id, Type = "t" }));
+        var first = new JobSpec { Id = "first", Type = "t", After = new() { Jobs = { ids } } };
         await node.Api.SubmitAsync(first);
         var dependents = Enumerable.Repeat(new JobSpec(first) { Id = "" }, 1_000).ToArray();
         var (behind, plain) = (new JobSpec { Type = "t", Queue = "ordered", Key = "k" }, new JobSpec { Type = "t" });

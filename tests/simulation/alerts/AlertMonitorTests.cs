@@ -100,7 +100,7 @@ public sealed class AlertMonitorTests : IDisposable
         {
             Id = "report"u8.ToArray(),
             Spec = new JobSpec { After = new byte[1] },
-            Parents = new Parents([new WaitTarget(batch, IsBatch: true)], WaitKind.WaitOnFailure),
+            Dependencies = new([new WaitTarget(batch, IsBatch: true)], WaitKind.WaitOnFailure),
         };
         Propose(new SubmitJobs("default", ["q"], [dependent]));
 

@@ -85,14 +85,14 @@ public sealed class LargeRequestTests : IDisposable
     public void Dependents_with_many_targets_are_split_in_order()
     {
         const int Count = 100;
-        var parent = new NewJob { Spec = new JobSpec() };
-        Propose(new SubmitJobs("default", ["q"], [.. Enumerable.Repeat(parent, Limits.MaxWaitTargets)]));
+        var dependency = new NewJob { Spec = new JobSpec() };
+        Propose(new SubmitJobs("default", ["q"], [.. Enumerable.Repeat(dependency, Limits.MaxWaitTargets)]));
         WaitTarget[] targets =
             [.. Enumerable.Range(1, Limits.MaxWaitTargets).Select(static seq => new WaitTarget(seq, IsBatch: false))];
         var job = new NewJob
         {
             Spec = new JobSpec { After = new byte[1] },
-            Parents = new Parents(targets, WaitKind.WaitOnFailure),
+            Dependencies = new(targets, WaitKind.WaitOnFailure),
         };
         _entries.Clear();
 

@@ -72,7 +72,7 @@ public sealed class SubmitBacklogTests
         var dependent = job with
         {
             Spec = new JobSpec { After = new byte[] { 1 } },
-            Parents = new Parents(targets, WaitKind.WaitOnFailure),
+            Dependencies = new(targets, WaitKind.WaitOnFailure),
         };
         var busy = new SubmitJobs("busy", ["default"], [.. Enumerable.Repeat(dependent, 21)]);
         var lane = new SubmitBacklog(new LeaderOptions());

@@ -50,7 +50,7 @@ internal static class BlockSubmitCases
                 {
                     FitsSdk = each.Field is not ("due" or "delay" or "delivery" or "unique.scope"
                         or "unique.on_conflict" or "after.jobs" or "after.batches" or "after.on_failure"
-                        or "parent_lease" or "on_success.after"),
+                        or "on_success.after"),
                 })))
             .Concat(Others())
             .ToDictionary();
@@ -116,8 +116,7 @@ internal static class BlockSubmitCases
         ("runbook", new() { Runbook = TooLong }),
         ("after.jobs", new() { After = new() { Jobs = { "a", "a" } } }),
         ("after.batches", new() { After = new() { Batches = { TooLong } } }),
-        ("after.on_failure", new() { After = new() { Jobs = { "a" }, OnFailure = (V1.ParentFailure)9 } }),
-        ("parent_lease", new() { ParentLease = "none" }),
+        ("after.on_failure", new() { After = new() { Jobs = { "a" }, OnFailure = (V1.DependencyFailure)9 } }),
         ("on_success.after", new() { OnSuccess = new() { Type = "next", After = new() { Jobs = { "a" } } } }),
     ];
 
@@ -149,21 +148,17 @@ internal static class BlockSubmitCases
                 await client.Batches.CloseAsync("bills");
             },
         }),
-        ("parents", new(
-            new() { After = new() { Jobs = { "parent" }, Batches = { "bills" }, OnFailure = V1.ParentFailure.Run } })
+        ("dependencies", new(
+            new() { After = new() { Jobs = { "first" }, Batches = { "bills" }, OnFailure = V1.DependencyFailure.Run } })
         {
             Prepare = static async client =>
             {
-                await client.SubmitAsync(new JobRequest { Id = "parent", Type = "other" });
+                await client.SubmitAsync(new JobRequest { Id = "first", Type = "other" });
                 await client.Batches.OpenAsync("bills");
                 await client.Batches.CloseAsync("bills");
             },
         }),
-        ("unknown parent", new(new() { After = new() { Jobs = { "parent" } } }, ErrorReasons.JobNotFound)),
-        ("child of a lost lease", new(new() { ParentLease = $"{new string('1', 32)}.1.1" }, ErrorReasons.LeaseLost)
-        {
-            FitsSdk = false,
-        }),
+        ("unknown dependency", new(new() { After = new() { Jobs = { "first" } } }, ErrorReasons.JobNotFound)),
         ("id of another job", new(new(), ErrorReasons.JobIdReused)
         {
             Prepare = static client => client.SubmitAsync(new JobRequest { Id = $"{FirstId[..^1]}9", Type = "other" }),

@@ -227,12 +227,12 @@ public sealed class WaitTests
 
         await script.Client.SubmitAsync(Job with { OnSuccess = new JobRequest { Type = "next" } });
 
-        var parent = await script.Client.WaitAsync("a");
-        Assert.Equal((JobState.Succeeded, isTruncated), (parent.State, parent.IsResultTruncated));
-        Assert.Equal(isTruncated, Record.Exception(() => parent.EnsureResult()) is JobResultException);
+        var predecessor = await script.Client.WaitAsync("a");
+        Assert.Equal((JobState.Succeeded, isTruncated), (predecessor.State, predecessor.IsResultTruncated));
+        Assert.Equal(isTruncated, Record.Exception(() => predecessor.EnsureResult()) is JobResultException);
         var followUp = await next.Task;
-        Assert.Equal(result[..JobResult.MaxResultBytes], followUp.ParentResult.ToArray());
-        Assert.Equal(isTruncated, followUp.IsParentResultTruncated);
+        Assert.Equal(result[..JobResult.MaxResultBytes], followUp.PredecessorResult.ToArray());
+        Assert.Equal(isTruncated, followUp.IsPredecessorResultTruncated);
     });
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class WaitingHandlerTests
     [InlineData(2, "default", false, null)]
     [InlineData(1, "other", false, null)]
     public void A_handler_that_blocks_its_awaited_job_causes_one_warning(
-        int slots, string childQueue, bool isOrdered, string? warning) => Simulator.World.Play(async script =>
+        int slots, string otherQueue, bool isOrdered, string? warning) => Simulator.World.Play(async script =>
     {
         var (client, log) = (script.Client, new EventNameLog());
         if (isOrdered)
@@ -24,16 +24,16 @@ public sealed class WaitingHandlerTests
         var options = script.WorkerOptions with { Queues = ["default"], Slots = slots, Logger = log };
         _ = new JobWorker(options, async (job, stop) =>
         {
-            if (job.Type == "parent")
+            if (job.Type == "waiter")
             {
-                await client.SubmitAsync(new() { Id = "child", Type = "child", Queue = childQueue, Key = "k" }, stop);
-                await client.WaitAsync("child", stop);
+                await client.SubmitAsync(new() { Id = "other", Type = "other", Queue = otherQueue, Key = "k" }, stop);
+                await client.WaitAsync("other", stop);
             }
 
             return JobResult.Success();
         }).RunAsync(CancellationToken.None);
 
-        await client.SubmitAsync(new JobRequest { Type = "parent", Key = "k" });
+        await client.SubmitAsync(new JobRequest { Type = "waiter", Key = "k" });
         await script.WaitAsync(TimeSpan.FromSeconds(20));
 
         Assert.Equal(

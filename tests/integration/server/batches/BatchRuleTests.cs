@@ -66,7 +66,7 @@ public sealed class BatchRuleTests : IAsyncLifetime
     [InlineData("job", true)]
     [InlineData("batch", false)]
     [InlineData("batch", true)]
-    public async Task A_follow_up_inherits_queue_key_and_headers_unless_it_has_its_own(string parent, bool hasOwn)
+    public async Task A_follow_up_inherits_queue_key_and_headers_unless_it_has_its_own(string predecessor, bool hasOwn)
     {
         var next = !hasOwn ? new JobRequest { Type = "next" } : new JobRequest
         {
@@ -84,8 +84,8 @@ public sealed class BatchRuleTests : IAsyncLifetime
             Key = "theirs",
             Headers = new Dictionary<string, string> { ["tenant"] = "theirs" },
         };
-        await Client.Batches.OpenAsync("b", parent == "batch" ? next : null, cancellationToken: Stop);
-        await Client.SubmitAsync(job with { Batch = "b", OnSuccess = parent == "job" ? next : null }, Stop);
+        await Client.Batches.OpenAsync("b", predecessor == "batch" ? next : null, cancellationToken: Stop);
+        await Client.SubmitAsync(job with { Batch = "b", OnSuccess = predecessor == "job" ? next : null }, Stop);
         await Client.Batches.CloseAsync("b", Stop);
 
         await _sched.AdvanceAsync(TimeSpan.FromSeconds(1));

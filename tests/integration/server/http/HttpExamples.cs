@@ -30,6 +30,10 @@ internal static class HttpExamples
             {"lease": "5f1b3c7e000040008000000000000001.1.2", "number": 1, "state": {"row": 7}, "step": "load"}
             """),
         ("ListAwaited", """{"lease": "5f1b3c7e000040008000000000000001.1.2"}"""),
+        ("RunChildren", """
+            {"lease": "5f1b3c7e000040008000000000000001.1.2", "name": "pages", "count": 0, "hash_base64": "AQI="}
+            """),
+        ("ListChildOutcomes", """{"lease": "5f1b3c7e000040008000000000000001.1.2", "name": "pages"}"""),
         ("AckLease", """{"lease": "5f1b3c7e000040008000000000000001.1.2", "success": {"pages": 3}}"""),
         ("SendOutput", """
             {"namespace": "shop", "session": "5f1b3c7e000040008000000000000001",

@@ -8,7 +8,7 @@ using WorkerClient = Sched.V1.WorkerService.WorkerServiceClient;
 
 namespace Sched.Tests.Integration.Server;
 
-/// <summary>Saved state and suspension, with real nodes and the .NET worker.</summary>
+/// <summary>Saved state and children, with real nodes and the .NET worker.</summary>
 [Collection(nameof(OneNode))]
 public sealed class ResumableJobTests(OneNode fixture)
 {
@@ -26,7 +26,7 @@ public sealed class ResumableJobTests(OneNode fixture)
         await client.SubmitManyAsync(
             [.. parents.Select(static id => new JobRequest { Id = id, Type = "parent", Queue = Queue })], Stop);
         var worker = new JobWorker(new() { Endpoints = Endpoints, Queues = [Queue], Slots = 4 }, async (job, stop) =>
-            job.Type == "parent" ? await RunParentAsync(client, job, stop) : JobResult.Success(job.Payload.Span));
+            job.Type == "parent" ? await RunParentAsync(job, stop) : JobResult.Success(job.Payload.Span));
 
         var working = worker.RunAsync(stopping.Token);
         var finished = await Task.WhenAll(parents.Select(id => client.WaitAsync(id, cancellationToken: Stop)));
@@ -63,29 +63,11 @@ public sealed class ResumableJobTests(OneNode fixture)
         Assert.Equal("18", (await fixture.Node.Api.GetAsync(Queue)).SavedState.ToStringUtf8());
     }
 
-    private static async Task<JobResult> RunParentAsync(SchedClient client, JobContext job, CancellationToken stop)
+    private static async Task<JobResult> RunParentAsync(JobContext job, CancellationToken stop)
     {
-        var sum = 0;
-        async Task FanOutAsync(StepContext step, CancellationToken stepStop)
-        {
-            var children = await client.SubmitManyAsync(
-                [
-                    .. Enumerable.Range(0, 100).Select(i => new JobRequest
-                    {
-                        Id = $"c{i}",
-                        ChildOf = job,
-                        Type = "child",
-                        Queue = job.Queue,
-                        Payload = new[] { (byte)i },
-                    }),
-                ],
-                stepStop);
-            var targets = WaitTargets.ForJobs(children.Select(static child => child.Job!.Id));
-            var outcome = await step.WaitForAsync(targets, cancellationToken: stepStop);
-            sum = outcome.Targets.Sum(static target => target.Result.Span[0]);
-        }
-
-        await job.RunStepsAsync([new JobStep("fan-out", FanOutAsync)], stop);
+        var children = Enumerable.Range(0, 100)
+            .Select(static i => new JobRequest { Type = "child", Payload = Encoding.UTF8.GetBytes($"{i}") });
+        var sum = (await job.RunChildrenAsync<int>("numbers", children, stop)).Sum();
         return JobResult.Success(Encoding.UTF8.GetBytes(sum.ToString(CultureInfo.InvariantCulture)));
     }
 }

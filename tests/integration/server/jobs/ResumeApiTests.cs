@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Sched.Tests.Integration.Server;
 
-/// <summary>Saved state, dependents, children and suspensions, over gRPC and JSON.</summary>
+/// <summary>Saved state, dependents and suspensions, over gRPC and JSON.</summary>
 [Collection(nameof(OneNode))]
 public sealed class ResumeApiTests(OneNode fixture) : IDisposable
 {
@@ -18,7 +18,7 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
     public void Dispose() => _http.Dispose();
 
     [Fact]
-    public async Task A_dependent_in_the_same_request_waits_and_then_reads_its_parents_result()
+    public async Task A_dependent_in_the_same_request_waits_and_then_reads_its_dependencys_result()
     {
         var response = await _api.SubmitManyAsync(
             JobOf("dep-early", "dep-a"), JobOf("dep-a"), JobOf("dep-b", "dep-a"), JobOf("dep-c", "dep-a", "dep-b"));
@@ -27,33 +27,30 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
         Assert.Equal(("JOB_NOT_FOUND", "dep-a"), (unknown.Reason, unknown.Metadata["id"]));
         Assert.Equal(["dep-b", "dep-c"], (await _api.GetAsync("dep-a")).AwaitedBy);
         var held = await _api.GetAsync("dep-c");
-        Assert.Equal((JobState.Scheduled, ParentFailure.Wait), (held.State, held.Spec.After.OnFailure));
+        Assert.Equal((JobState.Scheduled, DependencyFailure.Wait), (held.State, held.Spec.After.OnFailure));
         Assert.Equal(["dep-a", "dep-b"], held.WaitsFor.Select(static target => target.Job));
 
         await Json.MustAsync($"POST /v1/leases/{(await PollAsync("dep-a"))["lease"]}", "{'success': {'n': 3}}");
         var awaited = await Json.MustAsync($"GET /v1/leases/{(await PollAsync("dep-b"))["lease"]}/awaited");
-        Assert.Equal(3, (int)awaited["parents"]![0]!["result"]!["n"]!);
+        Assert.Equal(3, (int)awaited["dependencies"]![0]!["result"]!["n"]!);
         Assert.True((await _api.SubmitAsync(JobOf("dep-b", "dep-a"))).Duplicate);
     }
 
     [Fact]
-    public async Task A_suspended_job_starts_again_with_its_state_and_its_childs_outcome()
+    public async Task A_suspended_job_starts_again_with_its_state_and_its_targets_outcome()
     {
         await _api.SubmitAsync(JobOf("fan"));
         var lease = (string)(await PollAsync("fan"))["lease"]!;
-        var child = await _api.SubmitAsync(new JobSpec { Id = "c", Type = "t", Queue = "fan-c", ParentLease = lease });
-        var again = await _api.SubmitAsync(new JobSpec { Id = "c", Type = "other", ParentLease = lease });
-        Assert.NotEqual("c", child.Id);
-        Assert.Equal((child.Id, true), (again.Id, again.Duplicate));
+        var target = await _api.SubmitAsync(JobOf("fan-c"));
         var save = $"POST /v1/leases/{lease}/state";
         Assert.Equal("DEPENDENCY_CYCLE", await Json.ReasonAsync(save, "{'number': 1, 'wait': {'jobs': 'fan'}}"));
 
-        var suspend = $$$"""{'number': 1, 'state': {'row': 7}, 'step': 'sum', 'wait': {'jobs': '{{{child.Id}}}'}}""";
+        var suspend = $$$"""{'number': 1, 'state': {'row': 7}, 'step': 'sum', 'wait': {'jobs': '{{{target.Id}}}'}}""";
         await Json.MustAsync(save, suspend);
         Assert.True((bool)(await Json.MustAsync(save, suspend))["duplicate"]!);
         Assert.Equal("LEASE_LOST", await Json.ReasonAsync(save, "{'number': 2}"));
         var job = await _api.GetAsync("fan");
-        Assert.Equal((true, "sum", child.Id), (job.Suspended, job.Step, Assert.Single(job.WaitsFor).Job));
+        Assert.Equal((true, "sum", target.Id), (job.Suspended, job.Step, Assert.Single(job.WaitsFor).Job));
         Assert.Equal(AttemptOutcome.Suspended, job.History[0].Outcome);
 
         await Json.MustAsync($"POST /v1/leases/{(await PollAsync("fan-c"))["lease"]}", "{'fail': 'no'}");
@@ -71,7 +68,7 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
     [Theory]
     [InlineData("reused", "other", "JOB_ID_REUSED")]
     [InlineData("invalid", "", "INVALID_FIELD")]
-    public async Task An_older_job_does_not_replace_a_rejected_parent(string name, string type, string reason)
+    public async Task An_older_job_does_not_replace_a_rejected_dependency(string name, string type, string reason)
     {
         var (a, b, c, old) = ($"{name}-a", $"{name}-b", $"{name}-c", $"{name}-old");
         await _api.SubmitManyAsync(JobOf(a), JobOf(old, a));
@@ -87,19 +84,19 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
     }
 
     [Fact]
-    public async Task The_result_of_a_deleted_parent_is_marked_as_deleted()
+    public async Task The_result_of_a_deleted_dependency_is_marked_as_deleted()
     {
         await _api.SubmitManyAsync(JobOf("gone-a"), JobOf("gone-b", "gone-a"));
         await Json.MustAsync($"POST /v1/leases/{(await PollAsync("gone-a"))["lease"]}", "{'success': 'r'}");
         var awaited = $"GET /v1/leases/{(await PollAsync("gone-b"))["lease"]}/awaited";
-        Assert.Null((await Json.MustAsync(awaited))["parents"]![0]!["result_deleted"]);
+        Assert.Null((await Json.MustAsync(awaited))["dependencies"]![0]!["result_deleted"]);
 
         await _api.DeleteJobsAsync("gone-a");
 
-        var parent = (await Json.MustAsync(awaited))["parents"]![0]!;
-        Assert.Equal("TARGET_SUCCEEDED", (string?)parent["status"]);
-        Assert.True((bool?)parent["result_deleted"]);
-        Assert.Null(parent["result"]);
+        var deleted = (await Json.MustAsync(awaited))["dependencies"]![0]!;
+        Assert.Equal("TARGET_SUCCEEDED", (string?)deleted["status"]);
+        Assert.True((bool?)deleted["result_deleted"]);
+        Assert.Null(deleted["result"]);
     }
 
     [Fact]
@@ -130,11 +127,15 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
     public async Task Only_starting_over_discards_the_state_and_the_childrens_IDs(
         string id, bool isBulk, bool startsOver)
     {
-        async Task<string> SubmitChildAsync(JsonNode parent) => (await _api.SubmitAsync(
-            new JobSpec { Id = "c", Type = "t", Queue = $"{id}-c", ParentLease = (string)parent["lease"]! })).Id;
+        const string Capable = "{'capabilities': ['saved_state']}";
+        async Task<string?> RunChildAsync(JsonNode parent) => (string?)(await Json.MustAsync(
+            $"POST /v1/leases/{parent["lease"]}/children",
+            $"{{'name': 'g', 'count': 1, 'jobs': {{'type': 't', 'queue': '{id}-c'}}}}"))["state"];
         await _api.SubmitAsync(JobOf(id));
-        var first = await PollAsync(id);
-        var child = await SubmitChildAsync(first);
+        await RunChildAsync(await PollAsync(id));
+        var child = await PollAsync($"{id}-c");
+        await Json.MustAsync($"POST /v1/leases/{child["lease"]}", "{'success': null}");
+        var first = await PollAsync(id, Capable);
         await Json.MustAsync($"POST /v1/leases/{first["lease"]}/state", "{'number': 1, 'state': 'a', 'step': 's'}");
         await Json.MustAsync($"POST /v1/leases/{first["lease"]}", "{'fail': 'no'}");
 
@@ -150,10 +151,14 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
                 "POST /v1/jobs:requeue", $"{{'ids': ['{id}'], 'start_over': {(startsOver ? "true" : "false")}}}");
         }
 
-        var second = await PollAsync(id, "{'capabilities': ['saved_state']}");
+        var second = await PollAsync(id, Capable);
         Assert.Equal(startsOver ? null : "a", (string?)second["saved_state"]);
         Assert.Equal(startsOver ? null : "s", (string?)second["step"]);
-        Assert.Equal(startsOver, await SubmitChildAsync(second) != child);
+        Assert.Equal(startsOver ? "CHILDREN_SUSPENDED" : "CHILDREN_FINISHED", await RunChildAsync(second));
+        if (startsOver)
+        {
+            Assert.NotEqual((string?)child["id"], (string?)(await PollAsync($"{id}-c"))["id"]);
+        }
     }
 
     // The head of an ordered key waits for something that needs the job 'behind', which has the same key.
@@ -203,7 +208,7 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
     }
 
     [Fact]
-    public async Task A_quota_rejects_a_dependent_like_its_parent()
+    public async Task A_quota_rejects_a_dependent_like_its_dependency()
     {
         const string Space = "resume-quota";
         await _api.PutAsync(new PutNamespaceRequest { Name = Space, CreateQueues = true, Limits = new() { Jobs = 1 } });
@@ -216,12 +221,10 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
 
     [Theory]
     [InlineData("/v1/jobs", "{'type': 't', 'after': {}}")]
-    [InlineData("/v1/jobs", $"{{'type': 't', 'parent_lease': '{AnyLease}'}}")]
-    [InlineData("/v1/jobs", $"{{'type': 't', 'id': 'a', 'batch': 'b', 'parent_lease': '{AnyLease}'}}")]
-    [InlineData(
-        "/v1/jobs",
-        $"{{'type': 't', 'id': 'a', 'parent_lease': '{AnyLease}', "
-            + "'unique': {'key': 'k', 'on_conflict': 'RETURN_EXISTING'}}")]
+    [InlineData($"/v1/leases/{AnyLease}/children", "{'count': 1}")]
+    [InlineData($"/v1/leases/{AnyLease}/children", "{'name': 'g', 'count': 10001}")]
+    [InlineData($"/v1/leases/{AnyLease}/children", "{'name': 'g', 'count': 0, 'jobs': {'type': 't'}}")]
+    [InlineData($"/v1/leases/{AnyLease}/children", "{'name': 'g', 'count': 1, 'quota_bytes': '-1'}")]
     [InlineData("/v1/batches", "{'name': 'b', 'on_success': {'type': 't', 'after': {'jobs': 'a'}}}")]
     [InlineData($"/v1/leases/{AnyLease}/state", "{'state': 'a'}")]
     [InlineData($"/v1/leases/{AnyLease}/state", "{'number': 1, 'wait': {'jobs': 'a', 'timeout': '31d'}}")]
@@ -229,8 +232,8 @@ public sealed class ResumeApiTests(OneNode fixture) : IDisposable
         Assert.Equal("INVALID_FIELD", await Json.ReasonAsync($"POST {path}", json));
 
     // Each job has its own queue, which is named after it.
-    private static JobSpec JobOf(string id, params string[] parents) =>
-        new() { Id = id, Type = "t", Queue = id, After = parents.Length == 0 ? null : new() { Jobs = { parents } } };
+    private static JobSpec JobOf(string id, params string[] after) =>
+        new() { Id = id, Type = "t", Queue = id, After = after.Length == 0 ? null : new() { Jobs = { after } } };
 
     private async Task<JsonNode> PollAsync(string queue, string json = "{}") =>
         (await Json.MustAsync($"POST /v1/queues/{queue}:poll", json))["jobs"]![0]!;

@@ -32,11 +32,13 @@ internal sealed class LevelTwoData(CallInvoker invoker)
         await _workers.SaveStateAsync(new() { Lease = saver, Number = 1, State = State, Step = "import" });
         await _workers.AckLeaseAsync(new() { Lease = saver, Snooze = Day });
 
-        var parent = await StartAsync("parent");
-        var child = await _jobs.SubmitJobAsync(
-            new() { Job = new() { Id = "c", Type = "child", ParentLease = parent, Unique = new() { Key = "child" } } });
         await _workers.SaveStateAsync(
-            new() { Lease = parent, Number = 1, State = State, Wait = new() { Jobs = { child.Id } } });
+            new() { Lease = await StartAsync("waiter"), Number = 1, Wait = new() { Jobs = { unfinished } } });
+
+        var parent = await StartAsync("parent");
+        await _workers.SaveStateAsync(new() { Lease = parent, Number = 1, State = State });
+        var child = new JobSpec { Type = "child", Queue = "default", Unique = new() { Key = "child" } };
+        await _workers.RunChildrenAsync(new() { Lease = parent, Name = "group", Count = 1, Jobs = { child } });
 
         await _jobs.SubmitJobAsync(
             new() { Job = new() { Id = "dependent", Type = "t", After = new() { Jobs = { unfinished } } } });
@@ -48,25 +50,26 @@ internal sealed class LevelTwoData(CallInvoker invoker)
     {
         var space = Assert.Single((await _queues.ListNamespacesAsync(new())).Namespaces);
         var (key, saver) = (await GetKeyAsync("tenant"), await GetAsync("saver"));
-        var dependent = await GetAsync("dependent");
+        var (dependent, parent) = (await GetAsync("dependent"), await GetAsync("parent"));
 
         Assert.Equal(77, space.Limits.KeyOverrides);
         Assert.Equal(Day, (await GetQueueAsync()).MaxHandlerPause);
         Assert.Equal(5, key.Override.Weight);
         Assert.Contains(key.Pauses, static pause => pause is { Key: "tenant", Source: PauseSource.Application });
         Assert.Equal(("cursor", "import"), (saver.SavedState.ToStringUtf8(), saver.Step));
-        Assert.Equal("cursor", (await GetAsync("parent")).SavedState.ToStringUtf8());
-        Assert.Equal("child", (await GetChildAsync()).Spec.Type);
+        Assert.Equal(("cursor", true), (parent.SavedState.ToStringUtf8(), parent.Suspended));
+        Assert.Equal("group", Assert.Single(parent.Children).Name);
+        Assert.Equal(new ChildOrigin { Parent = "parent", Group = "group" }, (await GetChildAsync()).ChildOf);
         Assert.Equal((JobState.Scheduled, unfinished), (dependent.State, Assert.Single(dependent.WaitsFor).Job));
     }
 
     /// <summary>Checks what ends after a day. The time of a restored cluster stays at the time of its backup.</summary>
     public async Task CheckTimedAsync()
     {
-        var parent = await GetAsync("parent");
+        var waiter = await GetAsync("waiter");
 
-        Assert.True(parent.Suspended);
-        Assert.Equal((await GetChildAsync()).Spec.Id, Assert.Single(parent.WaitsFor).Job);
+        Assert.True(waiter.Suspended);
+        Assert.Equal((await GetAsync("dependent")).WaitsFor, waiter.WaitsFor);
         Assert.NotNull(Assert.Single((await GetQueueAsync()).Pauses).Until);
         Assert.Contains((await GetKeyAsync("limited")).Pauses, static pause => pause.Source == PauseSource.Handler);
     }

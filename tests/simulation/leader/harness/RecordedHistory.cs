@@ -53,10 +53,10 @@ internal sealed class RecordedHistory
         Assert.Equal(_acknowledged.Count + owed.Length, store.JobsCount);
     }
 
-    private static RunState StateOfFollowUp(InMemoryJobStore store, HashKey hashKey, in OutcomeRecord parent)
+    private static RunState StateOfFollowUp(InMemoryJobStore store, HashKey hashKey, in OutcomeRecord outcome)
     {
         var id = JobIds.CreateFollowUpId(
-            hashKey, new FollowUp(parent.Seq, parent.ClusterOutcomeSeq, FollowUpKind.OnSuccess));
+            hashKey, new FollowUp(outcome.Seq, outcome.ClusterOutcomeSeq, FollowUpKind.OnSuccess));
         var (name, outcome) = (new NameRecord[1], new OutcomeRecord[1]);
         store.ReadNames([JobIds.ComputeIdKey(hashKey, namespaceNumber: 1, id)], name);
         store.ReadOutcomes([name[0].JobSeq], outcome);

@@ -37,6 +37,17 @@ public sealed class LargestItemTests
     }
 
     [Fact]
+    public void The_largest_child_fits_an_entry()
+    {
+        var requests = new JobRequestConverter(0, AnyCaller.Anna, "default");
+        var lineage = new JobLineage(Name, Name, Limits.MaxChildrenPerGroup - 1, new long[Limits.MaxFamilyDepth]);
+        Assert.Null(requests.ValidateAndConvert(Largest(), "job", out var spec, lineage: lineage));
+
+        var child = new ChildRef(new LeaseRef(1, 1, new FencingToken(1)), Name, lineage.Index);
+        AssertFits(new SubmitJobs(Name, requests.QueueNames, [spec with { Id = new byte[36], Child = child }]));
+    }
+
+    [Fact]
     public void The_largest_schedule_and_its_occurrences_fit_an_entry()
     {
         var times = new ScheduleTimes { Cron = { "0 0 * * *" } };
@@ -76,7 +87,7 @@ public sealed class LargestItemTests
         Retry = new RetryPolicy { Delays = { Enumerable.Repeat(new Duration { Seconds = 30 * 86_400 }, 16) } },
     };
 
-    // A follow-up of maximum size but without a payload, because the parent job uses the whole payload allowance.
+    // A follow-up of maximum size but without a payload, because its predecessor uses the whole payload allowance.
     private static V1.JobSpec Next() => new()
     {
         Type = "next",

@@ -18,12 +18,12 @@ public sealed class SubmitPartTests
     {
         await using var node = NewNode();
         var jobs = new JobService.JobServiceClient(node.Connect());
-        var parent = new JobSpec { Id = "parent", Type = "t" };
+        var dependency = new JobSpec { Id = "dependency", Type = "t" };
         await node.WhenAsync(static engine => engine.IsBootstrapped);
-        await jobs.SubmitJobAsync(new() { Job = parent }, cancellationToken: Stop);
+        await jobs.SubmitJobAsync(new() { Job = dependency }, cancellationToken: Stop);
         await node.WhenIdleAsync(clockMoves: false);
 
-        // The repeated parent is proposed in the first part, and its dependent begins the second part.
+        // The repeated dependency is proposed in the first part, and its dependent begins the second part.
         node.Alerts.RaiseOrResolve(NodeAlerts.DiskFull, "full", ApiErrors.DiskFull("n1"));
         node.Log.Delay = () =>
         {
@@ -32,9 +32,9 @@ public sealed class SubmitPartTests
         };
         JobSpec[] request =
         [
-            parent,
+            dependency,
             new() { Id = "first", Type = "t", Key = "k" },
-            new() { Id = "dependent", Type = "t", After = new() { Jobs = { parent.Id } } },
+            new() { Id = "dependent", Type = "t", After = new() { Jobs = { dependency.Id } } },
             new() { Id = "second", Type = "t", Key = "k" },
         ];
         var response = await jobs.SubmitJobsAsync(new() { Jobs = { request } }, cancellationToken: Stop);

@@ -24,11 +24,29 @@ public sealed class JobBodyTests
     }
 
     [Property]
-    public void A_parent_result_round_trips_and_a_large_one_is_not_kept(JobBody body)
+    public void A_predecessor_result_round_trips_and_a_large_one_is_not_kept(JobBody body)
     {
-        var followUp = body with { ParentResult = new byte[JobBody.MaxKeptPayload + 1] };
+        var followUp = body with { PredecessorResult = new byte[JobBody.MaxKeptPayload + 1] };
         Assert.True(StructuralComparer.Are(followUp, JobBody.Read(BytesOf(followUp))));
         Assert.Equal(BytesOf(body), JobBody.Kept(BytesOf(followUp)).ToArray());
+    }
+
+    [Property]
+    public void A_lineage_round_trips_and_outlives_a_large_payload(JobBody body, ushort index, long[] ancestors)
+    {
+        var child = body with { Payload = default, Lineage = new JobLineage("parent", "pages", index, ancestors) };
+        var large = child with { Payload = new byte[JobBody.MaxKeptPayload + 1] };
+        Assert.True(StructuralComparer.Are(large, JobBody.Read(BytesOf(large))));
+        Assert.Equal(BytesOf(child), JobBody.Kept(BytesOf(large)).ToArray());
+    }
+
+    [Fact]
+    public void A_child_has_a_fixed_layout()
+    {
+        var lineage = new JobLineage("abc", "g", 2, [JobLineage.HashId("abc")]);
+        Assert.Equal(
+            "0401740000000000" + "03616263" + "0167" + "02" + "01ba7816bf8f01cfea" + "00",
+            Convert.ToHexStringLower(BytesOf(new JobBody("t", "", [], [], default) { Lineage = lineage })));
     }
 
     [Property(MaxTest = 20)]
