@@ -41,6 +41,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
                "unique":{"key":"order-17","scope":"WHILE_PENDING","on_conflict":"RETURN_EXISTING"}}
               You can use "delay":"30s" instead of "due", and "payload_base64" instead of "payload".
               Lines with an ID can be resubmitted safely.
+              Children in the output of 'job list' are not submitted, because their parent submits its own.
 
             --on-success and --on-dead take a type, or a JSON object like on_dead above.
             Without --max-attempts, --backoff, --retry-delays and --max-age the job follows its queue's retry policy.
@@ -54,6 +55,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
         ["job list"] = """
               schedctl job list --failed --since 1h
               schedctl job list --queue mail --state ready
+              schedctl job list --parent import-17 --failed                # its children, and theirs
               schedctl job list --text rejected --since 02:10Z --until 02:30Z
               schedctl job list --finished --label customer=17 --limit 1000 --output json
             """,
@@ -201,7 +203,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               SCHED_SCHEDULE, SCHED_SCHEDULED_FIRE_TIME, SCHED_TIME_ZONE
                                    if a schedule started the job: its name, and the scheduled fire time
               SCHED_HEADER_SCHED_PARENT, and the same with _TYPE, _QUEUE, _STATE, _ERROR, _RESULT, _SCHEDULE, _FIRE_TIME
-                                   if --on-success or --on-dead of a job started it: that job's ID, type and so on
+                                   in a follow-up (--on-success, --on-dead): its predecessor's ID, type and so on
 
             The exit code determines what happens to the job:
               0                       it has succeeded

@@ -8,37 +8,37 @@ internal sealed class DependencyOptions
 {
     private readonly Option<string[]> _jobs = new("--after")
     {
-        Description = "A parent job that must succeed before this job starts. Can be repeated.",
+        Description = "A job that must succeed before this job starts. Can be repeated.",
         HelpName = "ID",
     };
 
     private readonly Option<string[]> _batches = new("--after-batch")
     {
-        Description = "A closed parent batch that must succeed before this job starts. Can be repeated.",
+        Description = "A closed batch that must succeed before this job starts. Can be repeated.",
         HelpName = "NAME",
     };
 
-    private readonly Option<ParentFailure?> _onFailure = CheckedOption.Choice<ParentFailure?>(
-        "--on-parent-failure",
+    private readonly Option<DependencyFailure?> _onFailure = CheckedOption.Choice<DependencyFailure?>(
+        "--on-dependency-failure",
         "wait|cancel|run",
-        "If a parent fails: wait for its requeue, cancel this job, or run it anyway. Default: wait.",
-        ("wait", ParentFailure.Wait),
-        ("cancel", ParentFailure.Cancel),
-        ("run", ParentFailure.Run));
+        "If a dependency fails: wait for its requeue, cancel this job, or run it anyway. Default: wait.",
+        ("wait", DependencyFailure.Wait),
+        ("cancel", DependencyFailure.Cancel),
+        ("run", DependencyFailure.Run));
 
     public Option[] All => [_jobs, _batches, _onFailure];
 
     public JobRequest AddTo(JobRequest job, ParseResult parsed)
     {
-        var parents = new WaitTargets
+        var dependencies = new WaitTargets
         {
             Jobs = parsed.GetValue(_jobs) ?? [],
             Batches = parsed.GetValue(_batches) ?? [],
         };
         var onFailure = parsed.GetValue(_onFailure);
-        var hasParents = parents.Jobs.Count + parents.Batches.Count > 0;
-        return hasParents ? job with { After = parents, OnParentFailure = onFailure }
+        var hasDependencies = dependencies.Jobs.Count + dependencies.Batches.Count > 0;
+        return hasDependencies ? job with { After = dependencies, OnDependencyFailure = onFailure }
             : onFailure is null ? job
-            : throw new UsageException("--on-parent-failure requires a parent. Add --after or --after-batch.");
+            : throw new UsageException("--on-dependency-failure requires a dependency. Add --after or --after-batch.");
     }
 }

@@ -33,6 +33,8 @@ internal static class DuplicateJobReport
         string Command(params string[] words) => context.CommandLine(context.Namespace, words);
         return job.State switch
         {
+            JobState.Scheduled when job.IsSuspended => "It has started, and is suspended.",
+            JobState.Scheduled when job.WaitsFor.Count > 0 => "It is waiting for its dependencies.",
             JobState.Scheduled => $"It is scheduled to run {TimeText.Relative(job.DueAt, now)}.",
             JobState.Ready => "It is ready and waiting for a worker.",
             JobState.Leased when job.IsPrefetched => $"Worker {job.Worker} has prefetched it.",

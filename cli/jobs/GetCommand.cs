@@ -28,7 +28,7 @@ internal static class GetCommand
             Description = "Instead of an ID: show the unfinished job that holds this unique key.",
             HelpName = "UNIQUE-KEY",
         };
-        var command = new Command("get", "Shows a job in any state, and its chain.")
+        var command = new Command("get", "Shows a job in any state, with its steps, children and chain.")
         {
             id, uniqueKey, wait, timeout, attempts,
         };
@@ -126,12 +126,14 @@ internal static class GetCommand
         }
 
         var failures = JobWaiter.FailuresOf(job);
+        var next = job.IsSuspended
+            ? "is suspended"
+            : $"will be retried {TimeText.Relative(job.DueAt, context.Environment.Time.GetUtcNow())}";
         return new ErrorReport(
             ExitCodes.StillWaiting,
             "STILL_WAITING",
             failures >= maxAttempts
-                ? $"Job '{job.Id}' has failed {NumberText.Count(failures, "time")} and will be retried "
-                    + $"{TimeText.Relative(job.DueAt, context.Environment.Time.GetUtcNow())}. To cancel it: "
+                ? $"Job '{job.Id}' has failed {NumberText.Count(failures, "time")} and {next}. To cancel it: "
                     + context.CommandLine(context.Namespace, "job", "cancel", job.Id)
                 : $"Job '{job.Id}' is {JobOutput.Show(job.State)} after {TimeText.Show(limit!.Value)}. Run the command "
                     + "again to wait longer.")
@@ -146,7 +148,7 @@ internal static class GetCommand
         }
         else
         {
-            JobOutput.Describe(context.Printer, job);
+            JobOutput.Describe(context, job);
         }
 
         return ExitCodes.Ok;

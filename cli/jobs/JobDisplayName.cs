@@ -4,14 +4,16 @@ namespace Sched.Cli.Jobs;
 
 /// <summary>
 /// Builds a job's display name. A schedule's run is named after the schedule and fire time, because its generated ID
-/// and its job type (the same for all crontab schedules) tell the user nothing.
+/// and its job type (the same for all crontab schedules) tell the user nothing. A child is named after its group,
+/// its index and its parent.
 /// </summary>
 internal static class JobDisplayName
 {
     public static string Of(JobInfo job, DateTimeOffset now) =>
-        job.Schedule.Length == 0 && job.Headers.TryGetValue("sched-parent-schedule", out var parent)
-            ? $"{job.Type} after {OfRun(parent, FireTimeOf(job.Headers), now)}"
-            : Of(job.Type, job.Schedule, job.ScheduledFireTime, now);
+        job.Proto.ChildOf is { } child ? $"{V1.FamilyDescriber.NameOf(child)} of {child.Parent}"
+        : job.Schedule.Length == 0 && job.Headers.TryGetValue("sched-parent-schedule", out var schedule)
+            ? $"{job.Type} after {OfRun(schedule, FireTimeOf(job.Headers), now)}"
+        : Of(job.Type, job.Schedule, job.ScheduledFireTime, now);
 
     public static string Of(V1.WorkerJob job, DateTimeOffset now) =>
         Of(job.Type, job.Schedule, job.ScheduledFireTime?.ToDateTimeOffset(), now);

@@ -57,6 +57,16 @@ internal static class JobJsonParser
             : throw new UsageException("field \"state\" or \"attempts\" is not as 'job list' writes it.");
     }
 
+    /// <summary>The parent's ID in a line that <see cref="Parse"/> accepts; empty if the job is no child.</summary>
+    public static string ParentOf(string line)
+    {
+        using var document = JsonDocument.Parse(line);
+        return !document.RootElement.TryGetProperty("child_of", out var origin)
+            || origin.ValueKind == JsonValueKind.Null ? ""
+            : origin.ValueKind == JsonValueKind.Object && origin.TryGetProperty("parent", out var id) ? id.ToString()
+            : throw new UsageException("field \"child_of\" is not as 'job list' writes it.");
+    }
+
     /// <summary>Returns the job's JSON without the fields that a submit request does not accept.</summary>
     private static string ToPlain(JsonElement job, string space)
     {

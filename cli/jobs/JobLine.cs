@@ -9,6 +9,18 @@ namespace Sched.Cli.Jobs;
 /// <param name="Attempts">The job's attempts when it was listed.</param>
 internal sealed record JobLine(int Number, JobRequest Job, JobState State = default, int Attempts = 0)
 {
+    public const string ChildReason = "IS_CHILD";
+
+    /// <summary>The ID of the job's parent; empty unless <c>job list</c> wrote the line for a child.</summary>
+    public string Parent { get; init; } = "";
+
+    public bool IsChild => Parent.Length > 0;
+
+    /// <summary>Explains why the line of a child is not submitted.</summary>
+    public string WhyNoChild =>
+        $"It is a child of job '{Parent}', which submits its own children, so a copy would repeat their work. Submit "
+        + "or requeue the parent instead. To run the child as an independent job, remove \"child_of\" from its line.";
+
     /// <summary>The ID by which a dependent names the job; empty if the line has none.</summary>
     public string FullId => string.IsNullOrEmpty(Job.Batch) ? Job.Id ?? "" : $"{Job.Batch}/{Job.Id}";
 }

@@ -16,8 +16,9 @@ internal static class JobOutput
         new("CHAIN STEP", MayBeCut: true), new("STATE"), new("FINISHED"), new("ID"), new("ERROR", MayBeCut: true),
     ];
 
-    public static void Describe(Printer printer, JobInfo job)
+    public static void Describe(CommandContext context, JobInfo job)
     {
+        var printer = context.Printer;
         DescribeJob(printer, job);
         if (job.History.Count > 0)
         {
@@ -36,6 +37,8 @@ internal static class JobOutput
         {
             DescribeChain(printer, chain);
         }
+
+        FamilyOutput.DescribeChildren(context, job.Proto);
     }
 
     public static string Show(JobState state) => JsonFields.Word(state);
@@ -62,6 +65,8 @@ internal static class JobOutput
 
     private static void DescribeJob(Printer printer, JobInfo job) => printer.Facts(
         ("id", job.Id),
+        ("name", job.Proto.ChildOf is { } child ? V1.FamilyDescriber.NameOf(child) : ""),
+        ("parent", job.Proto.ChildOf?.Parent ?? ""),
         ("namespace", job.Namespace),
         ("queue", job.Queue),
         ("type", job.Type),
@@ -104,12 +109,12 @@ internal static class JobOutput
         ("execution id", job.ExecutionId),
         ("worker", job.Worker),
         ("progress", Show(job.Progress)),
-        ("step", job.Step),
+        job.Proto.Steps.Count > 0 ? ("steps", FamilyOutput.StepsOf(job.Proto)) : ("step", job.Proto.Step),
         ("usually takes", job.TypicalDuration is { } usual ? TimeText.Show(usual) : ""),
         ("headers", Show(job.Headers)),
         ("labels", Show(job.Labels)),
         ("payload", Show(job.Payload)),
-        ("saved state", Show(job.SavedState)),
+        ("saved state", job.Proto.Steps.Count > 0 ? SizeOf(job.SavedState) : Show(job.SavedState)),
         ("result", Show(job.Result) + (job.IsResultTruncated ? " (truncated)" : "")),
         ("error", job.Error));
 
@@ -121,5 +126,7 @@ internal static class JobOutput
         string.Join(", ", map.Select(static pair => $"{pair.Key}={pair.Value}"));
 
     private static string Show(ReadOnlyMemory<byte> bytes) =>
-        JsonFields.TryText(bytes, out var text) ? text : $"{bytes.Length} bytes (see --output json)";
+        JsonFields.TryText(bytes, out var text) ? text : SizeOf(bytes);
+
+    private static string SizeOf(ReadOnlyMemory<byte> bytes) => $"{bytes.Length} bytes (see --output json)";
 }

@@ -33,19 +33,19 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
     public int Rejected { get; private set; }
 
     /// <summary>
-    /// Recovers the jobs in order. None of them may be the parent of another. Returns the lines that were sent, with
-    /// the cluster's responses.
+    /// Recovers the jobs in order. None of them may depend on another. Returns the lines that were sent, with the
+    /// cluster's responses.
     /// </summary>
     public async Task<(JobLine Line, SubmitResult Result)[]> SubmitAsync(
         IReadOnlyList<JobLine> lines, CancellationToken stop)
     {
         _singleAttemptQueues ??= await PrepareAsync(stop);
         var originals = await Task.WhenAll(lines.Select(line => FindAsync(context.Client, line.Job.Id, stop)));
-        var parents = await Task.WhenAll(lines.Select(new ParentFinder(context.Client, stop).FindAsync));
-        var skips = lines.Select((line, i) => WhySkip(line, originals[i]) ?? WhyReject(parents[i])).ToArray();
+        var dependencies = await Task.WhenAll(lines.Select(new DependencyFinder(context.Client, stop).FindAsync));
+        var skips = lines.Select((line, i) => WhySkip(line, originals[i]) ?? WhyReject(dependencies[i])).ToArray();
         var sent = lines.Index().Where(each => skips[each.Index] is null).ToArray();
         var results = await context.Client.SubmitManyAsync(
-            [.. sent.Select(each => CopyOf(each.Item.Job, parents[each.Index]))], stop);
+            [.. sent.Select(each => CopyOf(each.Item.Job, dependencies[each.Index]))], stop);
         var next = 0;
         for (var i = 0; i < lines.Count; i++)
         {
@@ -99,6 +99,7 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             new(IsSkipped, "FINISHED_SINCE", $"It has since become {NameOf(original.State)}."),
         { ReplacedBy.Length: > 0 } =>
             new(IsSkipped, "REPLACED", $"Job '{original.ReplacedBy}' has replaced it under its unique key."),
+        _ when line.IsChild => new(IsSkipped, JobLine.ChildReason, line.WhyNoChild),
         _ when allowsDuplicateRun || !MustNotStartTwice(line.Job) => null,
         null => MayHaveRun("the cluster no longer knows whether it ran"),
         _ => line.State == JobState.Leased || original.Attempts > line.Attempts
@@ -106,9 +107,9 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             : null,
     };
 
-    private static Outcome? WhyReject(ParentFinder.Parents parents) => parents.Gone is null ? null : new(
-        IsRejected, "PARENT_GONE",
-        $"It waits for {parents.Gone}, which was cancelled or deleted and has no copy. Recover the parent first, or "
+    private static Outcome? WhyReject(DependencyFinder.Dependencies found) => found.Gone is null ? null : new(
+        IsRejected, "DEPENDENCY_GONE",
+        $"It waits for {found.Gone}, which was cancelled or deleted and has no copy. Recover the dependency first, or "
         + "remove it from \"after\" in the file.");
 
     private static Outcome MayHaveRun(string why) => new(
@@ -119,9 +120,9 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
 
     // The cluster already has the listed version of a unique key, and would ignore it. And a job that holds the key now
     // may be newer than the listed job, so it must not be replaced.
-    private static JobRequest CopyOf(JobRequest job, ParentFinder.Parents parents) => job with
+    private static JobRequest CopyOf(JobRequest job, DependencyFinder.Dependencies dependencies) => job with
     {
-        After = parents.Targets,
+        After = dependencies.Targets,
         Id = job.Id is { } id ? NewIdOf(id) : null,
         Unique = job.Unique is { } key ? key with { Version = 0, OnConflict = UniqueConflict.ReturnExisting } : null,
     };

@@ -105,11 +105,10 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
     private async Task AddAsync(JobLine line, Action<int> report, CancellationToken stop)
     {
-        var parents = line.Job.After?.Jobs ?? [];
-        var rejectedParent = parents.FirstOrDefault(_rejectedIds.Contains);
+        var rejection = recovery is null ? WhyReject(line) : null;
 
-        // Lines are reported in order, and a recovery must know whether a dependent's parents have copies.
-        if (rejectedParent is not null || (recovery is not null && _roundIds.Overlaps(parents)))
+        // Lines are reported in order, and a recovery must know whether a job's dependencies have copies.
+        if (rejection is not null || (recovery is not null && _roundIds.Overlaps(line.Job.After?.Jobs ?? [])))
         {
             await SendRoundAsync(report, stop);
         }
@@ -119,9 +118,9 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             return;
         }
 
-        if (rejectedParent is not null)
+        if (rejection is not null)
         {
-            RejectDependent(line, rejectedParent);
+            TallyError(line, line.FullId, rejection);
             report(1);
             return;
         }
@@ -214,20 +213,20 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         }
     }
 
-    private void RejectDependent(JobLine line, string parent) => TallyError(
-        line,
-        line.FullId,
-        new SchedException(
+    private SchedException? WhyReject(JobLine line) =>
+        line.IsChild ? new(ErrorCode.FailedPrecondition, JobLine.ChildReason, line.WhyNoChild)
+        : line.Job.After?.Jobs.FirstOrDefault(_rejectedIds.Contains) is { } dependency ? new(
             ErrorCode.NotFound,
             ErrorReasons.JobNotFound,
-            $"Cannot wait for job '{parent}', because its line created no job. Fix that line first."));
+            $"Cannot wait for job '{dependency}', because its line created no job. Fix that line first.")
+        : null;
 
     private void TallyError(JobLine line, string id, SchedException error)
     {
         var isFirst = ExitCodes.Of(error) == ExitCodes.Unavailable ? ++_unknown == 1 : ++_rejected <= MaxWarnings;
         _firstFailedLine ??= line.Number;
 
-        // A recovery reports its lines itself, and looks up their parents.
+        // A recovery reports its lines itself, and looks up their dependencies.
         if (recovery is not null)
         {
             return;
@@ -335,7 +334,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         {
             var job = JobJsonParser.Parse(text, commandContext.Namespace);
             var (state, attempts) = recovery is null ? default : JobJsonParser.ProgressOf(text);
-            return new JobLine(line, job, state, attempts);
+            return new JobLine(line, job, state, attempts) { Parent = JobJsonParser.ParentOf(text) };
         }
         catch (UsageException error)
         {

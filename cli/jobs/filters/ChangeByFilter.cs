@@ -91,7 +91,8 @@ internal sealed class ChangeByFilter(CommandContext context, JobChange change, J
         var jobs = FilterText.Jobs(filter, _now, count);
         var first = counts.Total == 0 ? $"No jobs match. Searched for {FilterText.Jobs(filter, _now)}."
             : count == 0 ? "None of the matching jobs can be changed."
-            : $"This {verb} {change.Sentence(jobs)}: {States(counts, isChangeable: true)}.";
+            : $"This {verb} {change.Sentence(jobs)}: {States(counts, isChangeable: true)}. {change.FamilyHint}"
+                .TrimEnd();
         var others = States(counts, isChangeable: false);
         var hint = HintOf(JobState.Unknown, change.UnknownHint) + HintOf(JobState.Expired, ExpiredHint);
         first = filter.Schedule is null || count == 0 ? first : $"{first} {change.ScheduleHint}".TrimEnd();

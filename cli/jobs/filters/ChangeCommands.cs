@@ -6,6 +6,9 @@ namespace Sched.Cli.Jobs;
 /// <summary><c>job requeue|cancel|delete|move</c>, by ID or filter, and <c>job reschedule</c> by ID.</summary>
 internal static class ChangeCommands
 {
+    private const string DeleteCancelsDescendants = "The descendants of waiting and failed jobs are cancelled.";
+    private const string RequeuesChildren = "A parent that died of its children also requeues the dead children.";
+
     private static readonly JobState[] Changeable = [.. JobStates.Waiting, JobState.Dead, JobState.Unknown];
 
     public static Command NewRequeue(GlobalOptions globals, CliEnvironment environment)
@@ -15,9 +18,10 @@ internal static class ChangeCommands
         var allowDuplicateRun = NewAcceptDoubleRun();
         var startOver = new Option<bool>("--start-over")
         {
-            Description = "Discard the jobs' saved state, and give their children new IDs.",
+            Description =
+                "Discard the jobs' saved state and cancel their descendants. All steps and children run again.",
         };
-        var command = new Command("requeue", "Runs failed jobs again, with a new set of attempts.")
+        var command = new Command("requeue", $"Runs failed jobs again, with a new set of attempts. {RequeuesChildren}")
         {
             over, allowDuplicateRun, startOver,
         };
@@ -38,6 +42,7 @@ internal static class ChangeCommands
                     + (startsOver ? ", without their saved state" : ""),
                 Narrow = static filter => filter with { Failed = true },
                 Changeable = states,
+                FamilyHint = startsOver ? "Their descendants are cancelled, and new children run." : RequeuesChildren,
                 ScheduleHint = "They may run concurrently, and the schedule may skip occurrences in the meantime.",
                 UnknownHint = "UNKNOWN jobs may have already run; --allow-duplicate-run runs them again.",
             };
@@ -58,7 +63,8 @@ internal static class ChangeCommands
             HelpName = "UNIQUE-KEY",
         };
         var command = new Command(
-            "cancel", "Cancels jobs. A filter matches unfinished jobs unless it specifies states.")
+            "cancel",
+            "Cancels jobs and their descendants. A filter matches unfinished jobs unless it specifies states.")
         {
             force, unique,
         };
@@ -71,6 +77,7 @@ internal static class ChangeCommands
             Narrow = static filter => Unless(filter, JobStates.Live),
             Changeable = [.. Changeable, JobState.Leased],
             IsDestructive = true,
+            FamilyHint = "Their descendants are cancelled too.",
         };
         var byIdOrFilter = AddSelection(command, globals, environment, Read);
         command.SetAction(globals, environment, (context, parsed, stop) => parsed.GetValue(unique) is null
@@ -80,7 +87,9 @@ internal static class ChangeCommands
     }
 
     public static Command NewDelete(GlobalOptions globals, CliEnvironment environment) => New(
-        new Command("delete", "Deletes jobs with their payload, error and result. Waiting jobs do not run."),
+        new Command(
+            "delete",
+            $"Deletes jobs with their payload, error and result. Waiting jobs do not run. {DeleteCancelsDescendants}"),
         globals,
         environment,
         static _ => new JobChange
@@ -91,6 +100,7 @@ internal static class ChangeCommands
             Sentence = static jobs => BulkText.Sentence(BulkOperationKind.Delete, jobs, "", null),
             Changeable = [.. JobStates.Waiting, .. JobStates.Ended],
             IsDestructive = true,
+            FamilyHint = DeleteCancelsDescendants,
 
             // With --failed, exclude EXPIRED jobs, which the cluster does not count as failed.
             Narrow = static filter => filter is { Failed: true, States.Count: 0 }

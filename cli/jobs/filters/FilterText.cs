@@ -23,6 +23,7 @@ internal static class FilterText
             filter.WithoutFailed ? "that have not failed" : "",
             filter.Blocking ? "that block a key" : "",
             filter.MaybeDuplicated ? "that may have run twice" : "",
+            Named(filter.DirectChildren ? "among the children of" : "among the descendants of", filter.Parent),
             Named("of batch", filter.Batch),
             Named("with an ID like", filter.IdPrefix is { } id ? $"{id}..." : null),
             Named("with an ID or key containing", filter.IdOrKeyContains),

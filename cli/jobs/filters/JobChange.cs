@@ -26,6 +26,9 @@ internal sealed record JobChange
     /// <summary>Excludes jobs that the action does not apply to, such as finished jobs for a cancel.</summary>
     public Func<JobFilter, JobFilter> Narrow { get; init; } = static filter => filter;
 
+    /// <summary>A hint that is printed before the change: what happens to the jobs' descendants.</summary>
+    public string FamilyHint { get; init; } = "";
+
     /// <summary>A hint that is printed before the change if the filter selects runs of a schedule.</summary>
     public string ScheduleHint { get; init; } = "";
 

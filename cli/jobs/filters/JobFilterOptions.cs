@@ -57,6 +57,14 @@ internal sealed class JobFilterOptions
 
     private readonly Option<string?> _batch = Text("--batch", "NAME", "Jobs in this batch.");
 
+    private readonly Option<string?> _parent = Text(
+        "--parent", "ID", "The descendants of this job: its children, their children, and so on.");
+
+    private readonly Option<bool> _directChildren = new("--direct-children")
+    {
+        Description = "With --parent: only that job's own children.",
+    };
+
     private readonly Option<string?> _worker = Text(
         "--worker", "NAME", "Jobs currently or last leased by this worker.");
 
@@ -95,7 +103,8 @@ internal sealed class JobFilterOptions
     private Option[] All =>
     [
         _failed, _withoutFailed, _blocking, _finished, _live, _states, _running, _prefetched, _queue, _type, _key,
-        _labels, _schedule, _batch, _worker, _since, _until, _text, _error, _payload, _repeated, _id, _part,
+        _labels, _schedule, _batch, _parent, _directChildren, _worker, _since, _until, _text, _error, _payload,
+        _repeated, _id, _part,
     ];
 
     public void AddTo(Command command) => command.AddOptions(All);
@@ -130,9 +139,16 @@ internal sealed class JobFilterOptions
             MaybeDuplicated = parsed.GetValue(_repeated),
             IdPrefix = parsed.GetValue(_id),
             Batch = parsed.GetValue(_batch),
+            Parent = parsed.GetValue(_parent),
+            DirectChildren = parsed.GetValue(_directChildren),
             Worker = parsed.GetValue(_worker),
             IdOrKeyContains = parsed.GetValue(_part),
         };
+        if (filter is { DirectChildren: true, Parent: null })
+        {
+            throw UsageException.Requires(_directChildren.Name, _parent.Name);
+        }
+
         return filter.Since >= filter.Until
             ? throw new UsageException(
                 $"--since ({TimeText.Minute(filter.Since)}) must be before --until ({TimeText.Minute(filter.Until)}).")

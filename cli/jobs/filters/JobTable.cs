@@ -23,10 +23,19 @@ internal static class JobTable
             job.Queue,
             JobDisplayName.Of(job, now),
             JobOutput.Show(job.State),
-            TimeText.Relative(job.FinishedAt ?? (job.State == JobState.Leased ? job.LeasedAt : job.DueAt), now),
+            TimeText.Relative(TimeOf(job, now), now),
             NumberText.Number(job.Attempts),
-            (job.MayHaveRunTwice ? "may have run twice. " : "") + ErrorOf(job, now),
+            (job.MayHaveRunTwice ? "may have run twice. " : "") + NoteOf(job, now),
         }));
+
+    private static DateTimeOffset? TimeOf(JobInfo job, DateTimeOffset now) =>
+        V1.FamilyDescriber.WaitsForDependencies(job.Proto, now) ? null
+        : job.FinishedAt ?? (job.State == JobState.Leased ? job.LeasedAt : job.DueAt);
+
+    private static string NoteOf(JobInfo job, DateTimeOffset now) =>
+        job.IsSuspended ? "suspended"
+        : V1.FamilyDescriber.WaitsForDependencies(job.Proto, now) ? "waiting for dependencies"
+        : ErrorOf(job, now);
 
     // Formats the job's error. For a job awaiting a retry it includes the failure time, because the WHEN column then
     // shows the retry time.

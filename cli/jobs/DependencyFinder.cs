@@ -3,18 +3,18 @@ using Sched.Sdk;
 namespace Sched.Cli.Jobs;
 
 /// <summary>
-/// Finds the parents of the dependents that are recovered together. A dependent must not wait for a cancelled parent,
-/// which would cancel it too, or let it run before the parent's copy.
+/// Finds the dependencies of the jobs that are recovered together. A job must not wait for a cancelled dependency,
+/// which would cancel it too, or let it run before the dependency's copy.
 /// </summary>
-internal sealed class ParentFinder(SchedClient client, CancellationToken stop)
+internal sealed class DependencyFinder(SchedClient client, CancellationToken stop)
 {
     private readonly Dictionary<string, Task<string?>> _jobsByOldId = [];
     private readonly Dictionary<string, Task<bool>> _batchesByName = [];
 
-    /// <summary>Replaces each parent of a line with its copy, if that exists. Not thread-safe.</summary>
-    public async Task<Parents> FindAsync(JobLine line)
+    /// <summary>Replaces each dependency of a line with its copy, if that exists. Not thread-safe.</summary>
+    public async Task<Dependencies> FindAsync(JobLine line)
     {
-        // The parents of a job that had become ready have finished, regardless of their outcomes.
+        // The dependencies of a job that had become ready have finished, regardless of their outcomes.
         if (line.Job.After is not { } after || line.State >= JobState.Ready || line.Attempts > 0)
         {
             return new(line.Job.After);
@@ -53,7 +53,7 @@ internal sealed class ParentFinder(SchedClient client, CancellationToken stop)
         }
     }
 
-    /// <param name="Targets">What the dependent's copy waits for; null if the job has no parents.</param>
-    /// <param name="Gone">The first parent that cannot be waited for, as a phrase; null if there is none.</param>
-    internal sealed record Parents(WaitTargets? Targets, string? Gone = null);
+    /// <param name="Targets">What the dependent's copy waits for; null if the job has no dependencies.</param>
+    /// <param name="Gone">The first dependency that cannot be waited for, as a phrase; null if there is none.</param>
+    internal sealed record Dependencies(WaitTargets? Targets, string? Gone = null);
 }
