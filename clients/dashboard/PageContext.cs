@@ -87,12 +87,15 @@ public sealed record PageContext
     public SchedException? Rejection { get; init; }
 
     /// <summary>
-    /// Returns a job's display name: its type or, for a schedule's run, the schedule name and fire time, which say more
-    /// than the run's type or ID.
+    /// Returns a job's display name: its type, or what says more than that. For a child it is the group and index, and
+    /// for a schedule's run the schedule name and fire time.
     /// </summary>
-    public string NameOf(JobInfo job) => job is { Schedule.Length: > 0, ScheduledFireTime: { } fireTime }
-        ? $"{job.Schedule}, {Clock.Format(fireTime)}"
-        : job.Type;
+    public string NameOf(JobInfo job) => job switch
+    {
+        { Proto.ChildOf: { } child } => FamilyDescriber.NameOf(child),
+        { Schedule.Length: > 0, ScheduledFireTime: { } fireTime } => $"{job.Schedule}, {Clock.Format(fireTime)}",
+        _ => job.Type,
+    };
 
     /// <summary>A newly created token, whose secret is shown once; otherwise null.</summary>
     public IssuedToken? Made { get; init; }

@@ -28,6 +28,11 @@ internal static class JobCommands
     public static bool CanRequeue(JobInfo job) =>
         job.FailedAt is not null && BulkAction.Requeue.States.Contains(job.State);
 
+    /// <summary>Whether a job waits for a time, so that rescheduling it would run it.</summary>
+    public static bool CanRunNow(JobInfo job, Clock clock) => job.State == JobState.Scheduled
+        && !V1.FamilyDescriber.WaitsWithoutTimeout(job.Proto)
+        && !V1.FamilyDescriber.WaitsForDependencies(job.Proto, clock.Now);
+
     /// <summary>Handles the actions on a single job.</summary>
     /// <returns>The URL to redirect to.</returns>
     public static async Task<string> OfOneAsync(PageContext view, IFormCollection form)
@@ -37,6 +42,9 @@ internal static class JobCommands
         {
             case "requeue":
                 await view.Client.RequeueAsync(id, allowDuplicateRun: form["double"] == "yes");
+                break;
+            case "over":
+                await view.Client.RequeueAsync(id, startOver: true);
                 break;
             case "now":
                 await view.Client.RescheduleAsync(id, TimeSpan.Zero);

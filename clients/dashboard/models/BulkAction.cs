@@ -13,7 +13,8 @@ public sealed record BulkAction(string Word, string Format, string Consequence, 
     public const int CountCallsMax = 4;
 
     public static BulkAction Requeue { get; } = new(
-        "requeue", "Requeue {0}", "Each job gets a new set of attempts.",
+        "requeue", "Requeue {0}",
+        "Each job gets a new set of attempts. A parent that died of its children also requeues the dead children.",
         [JobState.Scheduled, JobState.Ready, JobState.Dead, JobState.Unknown]);
 
     public static BulkAction Move { get; } = new(
@@ -21,12 +22,15 @@ public sealed record BulkAction(string Word, string Format, string Consequence, 
         [JobState.Scheduled, JobState.Ready]);
 
     public static BulkAction Cancel { get; } = new(
-        "cancel", "Cancel {0}", "Waiting jobs will not run, and running jobs are asked to stop. This cannot be undone.",
+        "cancel", "Cancel {0}",
+        "Waiting jobs will not run, and running jobs are asked to stop. Their descendants are cancelled too. This "
+        + "cannot be undone.",
         [JobState.Scheduled, JobState.Ready, JobState.Leased]);
 
     public static BulkAction Delete { get; } = new(
         "delete", "Delete {0}",
-        "Their payloads, errors and output will be deleted, and waiting jobs will not run. This cannot be undone.",
+        "Their payloads, errors and output will be deleted, and waiting jobs will not run. The descendants of "
+        + "waiting and failed jobs are cancelled. This cannot be undone.",
         [
             JobState.Scheduled, JobState.Ready, JobState.Succeeded, JobState.Dead, JobState.Unknown, JobState.Expired,
             JobState.Cancelled,

@@ -9,12 +9,15 @@ namespace Sched.Dashboard;
 /// </summary>
 public sealed class JobListQuery(PageContext view)
 {
+    /// <summary>The parameter that restricts "parent" to that job's own children, if it is "yes".</summary>
+    public const string DirectChildren = "direct-children";
+
     private static readonly TimeSpan AgeMax = TimeSpan.FromDays(3_650);
 
     private static readonly string[] Conditions =
     [
         "queue", "type", "key", "label", "batch", "since", "until", "schedule", "worker", "part", "text", "payload",
-        "error",
+        "error", "parent", DirectChildren,
     ];
 
     private static readonly string[] OtherParameters =
@@ -65,6 +68,8 @@ public sealed class JobListQuery(PageContext view)
             Key = Wanted("key"),
             Labels = ReadLabels(),
             Batch = Wanted("batch"),
+            Parent = Wanted("parent"),
+            DirectChildren = ReadDirectChildren(),
             Since = ReadTime("since"),
             Until = ReadTime("until"),
             Schedule = Wanted("schedule"),
@@ -83,13 +88,14 @@ public sealed class JobListQuery(PageContext view)
         (bool IsSet, string Name)[] flags =
         [
             (filter.Failed, " --failed"), (filter.WithoutFailed, " --without-failed"), (filter.Running, " --running"),
-            (filter.Prefetched, " --prefetched"),
+            (filter.Prefetched, " --prefetched"), (filter.DirectChildren, $" --{DirectChildren}"),
         ];
         return ShellCommand.Of(
             view.SpaceName,
             $"job {verb}{string.Concat(flags.Where(static flag => flag.IsSet).Select(static flag => flag.Name))}",
             filter.States.Select(static state => ("--state", $"{state}".ToLowerInvariant()))
-                .Concat(Given.Select(given => ($"--{given.Name}", OptionValueOf(given.Name, given.Value)))));
+                .Concat(Given.Where(static given => given.Name != DirectChildren)
+                    .Select(given => ($"--{given.Name}", OptionValueOf(given.Name, given.Value)))));
     }
 
     /// <summary>The list's URL with some parameters replaced.</summary>
@@ -119,6 +125,13 @@ public sealed class JobListQuery(PageContext view)
     private string OptionValueOf(string name, string value) => name is not ("since" or "until") ? value
         : InputParser.Span(value) is { } age ? DurationFormat.Of(age)
         : ReadTime(name)!.Value.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    private bool ReadDirectChildren() => Wanted(DirectChildren) switch
+    {
+        null => false,
+        "yes" when Wanted("parent") is not null => true,
+        var value => throw Invalid(DirectChildren, value, "'yes', and only with a parent"),
+    };
 
     private Dictionary<string, string> ReadLabels()
     {

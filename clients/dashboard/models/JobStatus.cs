@@ -8,10 +8,14 @@ namespace Sched.Dashboard;
 /// <param name="Word">The label.</param>
 internal sealed record JobStatus(string Shape, string Color, string Word)
 {
+    /// <summary>The display of a job of which only the state is known.</summary>
+    public static JobStatus Of(V1.JobState state, Clock clock) => Of(new JobInfo(new V1.Job { State = state }), clock);
+
     public static JobStatus Of(JobInfo job, Clock clock) => job.State switch
     {
         JobState.Scheduled when job.IsSuspended => new("wait", "", "Suspended"),
-        JobState.Scheduled when job.WaitsFor.Count > 0 => new("wait", "", "Waiting for parents"),
+        JobState.Scheduled when V1.FamilyDescriber.WaitsForDependencies(job.Proto, clock.Now) =>
+            new("wait", "", "Waiting for dependencies"),
         JobState.Scheduled when job is { FailedAt: not null, DueAt: { } due } =>
             new("again", "late", $"Retry {clock.Due(due)}"),
         JobState.Scheduled => new("wait", "", job.DueAt is { } due ? $"Due {clock.Due(due)}" : "Scheduled"),

@@ -13,7 +13,7 @@ public sealed record JobTab(string Word, string Label, string Description, JobFi
         "", "All", "Unfinished jobs first, then the most recently finished.", new());
 
     public static JobTab Scheduled { get; } = new(
-        "scheduled", "Scheduled", "Due later. Jobs waiting for a retry are under Retrying.",
+        "scheduled", "Scheduled", "Due later, or waiting for other jobs. Jobs waiting for a retry are under Retrying.",
         new() { States = [JobState.Scheduled], WithoutFailed = true });
 
     public static JobTab Prefetched { get; } = new(

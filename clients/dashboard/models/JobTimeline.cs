@@ -54,10 +54,12 @@ public sealed class JobTimeline
             yield return Wait(last, "Final attempt, if all earlier attempts fail");
         }
 
-        if (_job is { State: JobState.Scheduled or JobState.Ready, DueAt: { } due })
+        if (_job.State is JobState.Scheduled or JobState.Ready)
         {
-            var text = _job.IsSuspended ? "Suspended until this time at the latest"
-                : _job.WaitsFor.Count > 0 ? "Waiting for its parents"
+            var due = _job.DueAt ?? _now;
+            var text = V1.FamilyDescriber.WaitsWithoutTimeout(_job.Proto) ? "Suspended, without a timeout"
+                : _job.IsSuspended ? "Suspended until this time at the latest"
+                : _job.WaitsFor.Count > 0 ? "Waiting for its dependencies"
                 : due <= _now ? "Waiting for a worker"
                 : _job.Attempts == 0 ? "Due"
                 : $"Attempt {_job.Attempts + 1}";
@@ -111,8 +113,10 @@ public sealed class JobTimeline
                 yield return Wait(end, $"Waited {DurationFormat.Short(after - end)}");
             }
 
+            // A requeue and progress both reset the count, so the history can have more attempts than the job.
             var uses = !attempt.IsFreeReturn;
-            var what = $"{(uses ? $"Attempt {number--}" : "A start")} {WordOf(attempt.Outcome)}";
+            var name = !uses ? "A start" : number > 0 ? $"Attempt {number--}" : "An earlier attempt";
+            var what = $"{name} {WordOf(attempt.Outcome)}";
             yield return Failed(
                 start, $"{what} after {DurationFormat.Short(end - start)}, on {attempt.Worker}",
                 uses ? "late" : "", attempt.Error);
