@@ -73,5 +73,7 @@ public sealed class ChildOutcome<TResult> : ChildOutcome
 
     /// <summary>The child's result. Check <see cref="ChildOutcome.IsSuccess"/> first.</summary>
     /// <exception cref="ChildFailedException">The child has not succeeded.</exception>
+#pragma warning disable CA1065 // Like Task.Result, it throws the failure that left it without a value.
     public TResult Result => IsSuccess ? _result! : throw new ChildFailedException(Group);
+#pragma warning restore CA1065
 }

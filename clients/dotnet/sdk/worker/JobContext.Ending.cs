@@ -59,7 +59,7 @@ public sealed partial class JobContext
     }
 
     /// <summary>Like <see cref="ThrowIfEnded"/>, but a request to stop ends the attempt too.</summary>
-    internal async Task ThrowIfEndedAsync()
+    internal async Task ThrowIfEndedOrStoppedAsync()
     {
         ThrowIfEnded();
         if (StopReason != StopReason.None)

@@ -84,7 +84,7 @@ internal sealed class ChildGroupCall
         var response = await Job.SendChildrenAsync(NewRequest(), cancellationToken);
         while (response.State != V1.ChildrenState.ChildrenFinished)
         {
-            await Job.ThrowIfEndedAsync();
+            await Job.ThrowIfEndedOrStoppedAsync();
             var page = NewPage(response.NextIndex);
             if (response.State == V1.ChildrenState.ChildrenNew && page.Jobs.Count < Count && quotaBytes is null)
             {
@@ -103,7 +103,7 @@ internal sealed class ChildGroupCall
         var (index, quotaBytes) = (0, 0L);
         while (index < Count)
         {
-            await Job.ThrowIfEndedAsync();
+            await Job.ThrowIfEndedOrStoppedAsync();
             var page = NewPage(index);
             page.ValidateOnly = true;
             if (await TrySendAsync(page, cancellationToken) is { } response)

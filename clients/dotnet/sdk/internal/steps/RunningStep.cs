@@ -53,7 +53,7 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
         var value = await RunBodyAsync(body, cancellationToken);
 
         // A step that was asked to stop may have returned early.
-        await _job.ThrowIfEndedAsync();
+        await _job.ThrowIfEndedOrStoppedAsync();
         cancellationToken.ThrowIfCancellationRequested();
         _job.RunSaveChecks();
         var (step, cause) = type is null ? (new SavedStep(name, SavedStep.Done), null) : ToFinishedStep(value, type);

@@ -24,7 +24,7 @@ internal sealed class StepSequence(JobContext job)
     /// <summary>Runs a step or a group. If it throws, only the same name can follow.</summary>
     public async Task<T> RunAsync<T>(string name, Func<Task<T>> run)
     {
-        await job.ThrowIfEndedAsync();
+        await job.ThrowIfEndedOrStoppedAsync();
         Begin(name);
         try
         {
@@ -35,7 +35,7 @@ internal sealed class StepSequence(JobContext job)
         catch (Exception error)
         {
             Finish((name, error));
-            await (error is OperationCanceledException ? job.ThrowIfEndedAsync() : Task.CompletedTask);
+            await (error is OperationCanceledException ? job.ThrowIfEndedOrStoppedAsync() : Task.CompletedTask);
             throw;
         }
     }
@@ -45,7 +45,7 @@ internal sealed class StepSequence(JobContext job)
     {
         if (Volatile.Read(ref _running) is { } name)
         {
-            await job.ThrowIfEndedAsync();
+            await job.ThrowIfEndedOrStoppedAsync();
             throw job.Fail($"The handler returned while '{name}' was running. Await each step and group of children.");
         }
     }
