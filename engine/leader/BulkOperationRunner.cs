@@ -42,11 +42,12 @@ internal sealed partial class BulkOperationRunner(
 
     private async Task RunOperationsAsync(IBulkStepSource steps)
     {
-        while (_isLeading && ListRunningOperations() is { Count: > 0 } running)
+        for (var round = 0L; _isLeading && ListRunningOperations() is { Count: > 0 } running; round++)
         {
-            // Run one step of each operation in turn, so that a small operation does not wait for a large one to
-            // finish.
-            foreach (var operation in running)
+            // Namespaces take turns, and so do the operations of each, so that a small operation does not wait for a
+            // large one to finish.
+            foreach (var operation in running.GroupBy(static each => each.StartCommand.Namespace)
+                .Select(own => own.ElementAt((int)(round % own.Count()))).ToArray())
             {
                 try
                 {

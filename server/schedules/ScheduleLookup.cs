@@ -109,11 +109,9 @@ internal sealed class ScheduleLookup(Replica node)
     /// <summary>The IDs of a schedule's unfinished runs. Only manually triggered runs require a store read.</summary>
     public async Task<string[]> ListUnfinishedRunIdsAsync(ScheduleView view)
     {
-        var manualRuns =
-            view.ManualRunSeqs.Count == 0 ? [] : await node.RecordReader.ReadJobsAsync([.. view.ManualRunSeqs]);
-        return [.. view.LiveRunSeqs.Select(run => Array.Find(manualRuns, job => job.Seq == run) is { Seq: > 0 } found
-            ? found.FormatId()
-            : JobIds.FromSeq(run).ToString())];
+        var manualIds = await node.RecordReader.SelectJobsAsync(
+            view.ManualRunSeqs, static job => job.Seq > 0 ? job.FormatId() : null);
+        return [.. view.LiveRunSeqs.Select(run => manualIds.GetValueOrDefault(run) ?? JobIds.FromSeq(run).ToString())];
     }
 
     /// <summary>Adds the errors of recent failed runs that are still retained.</summary>

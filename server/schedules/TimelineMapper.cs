@@ -116,7 +116,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
             .. shown.Concat(shown.Select(static run => run.BlockingRun).OfType<TimelineRun>())
                 .Select(static run => run.Schedule.Revision).Distinct(),
         ];
-        var records = await node.RecordReader.ReadJobsAsync(revisions);
+        var records = await node.RecordReader.ReadWithoutSpecsAsync(revisions);
         return revisions.Zip(records).ToDictionary(
             static each => each.First, static each => Encoding.UTF8.GetString(each.Second.Id.Span));
     }

@@ -48,12 +48,17 @@ internal sealed partial class WorkerConnection(
     // The messages waiting to be written, each with the size of its request. That size counts against the client's
     // quota until the message is written.
     private readonly Queue<(Action<ProtobufOutput> Write, long Request)> _outgoingMessages = new();
+
+    // Each waiter completes when that many messages have been written, or when the stream has closed.
+    private readonly Queue<(long Count, TaskCompletionSource Written)> _writeWaiters = new();
     private readonly TaskCompletionSource _streamEndSignal = new();
     private Task _writeLoopTask = Task.CompletedTask;
     private SessionConnection? _session;
 
     // The stream's caller, with the namespace of its hello.
     private Caller _caller = Caller.FromContext(context);
+    private long _queuedCount;
+    private long _writtenCount;
     private long _epochUnixMs;
     private long _helloArrivedAt;
     private bool _supportsColumnarLeases;
@@ -87,6 +92,7 @@ internal sealed partial class WorkerConnection(
             _isClosed = true;
             _outgoingMessages.Clear();
             TryAdjustMemoryCharge(unread: -_unreadResponseBytes);
+            CompleteWriteWaiters(long.MaxValue);
         }
     }
 
@@ -98,6 +104,18 @@ internal sealed partial class WorkerConnection(
         var streamTimeMs = StreamTimeMs;
         EnqueueMessage(output => LeaseMessageWriter.Write(
             output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases, _supportsKeyColumn, streamTimeMs));
+    }
+
+    public Task WhenLeasesWrittenAsync()
+    {
+        if (_isClosed || _writtenCount == _queuedCount)
+        {
+            return Task.CompletedTask;
+        }
+
+        var written = new TaskCompletionSource();
+        _writeWaiters.Enqueue((_queuedCount, written));
+        return written.Task;
     }
 
     public void SendLeaseNotices(IReadOnlyList<Engine.LeaseNotice> notices) =>
@@ -157,9 +175,16 @@ internal sealed partial class WorkerConnection(
             };
 
             // The limit on streams bounds the hellos that wait, and thousands arrive at once after an election.
+            var leases = SessionIds.TryParse(hello.ResumeSession, out var id) ? node.CountSessionLeases(id) : 0;
             return await node.Admission.RunAsync(
-                _caller, new SeatRequest(AdmissionClass.Poll, hello.HeldTokens.Count) { MayReject = false },
-                () => node.Runtime.OpenWorkerSessionAsync(CallerHeaders.GetQuotaKey(http), workerHello, this),
+                _caller,
+                new SeatRequest(AdmissionClass.Poll, Math.Max(leases, hello.HeldTokens.Count)) { MayReject = false },
+                async () =>
+                {
+                    await node.YieldBeforeResumeAsync(leases);
+                    return await node.Runtime.OpenWorkerSessionAsync(
+                        CallerHeaders.GetQuotaKey(http), workerHello, this);
+                },
                 _callCancellation);
         }
         catch (SessionRejectedException e)
@@ -223,6 +248,7 @@ internal sealed partial class WorkerConnection(
             },
         };
         _outgoingMessages.Enqueue((output => output.Write(welcome), 0));
+        _queuedCount++;
         foreach (var message in waiting)
         {
             _outgoingMessages.Enqueue(message);
@@ -244,6 +270,7 @@ internal sealed partial class WorkerConnection(
         }
 
         _outgoingMessages.Enqueue((message, requestBytes));
+        _queuedCount++;
         TryAdjustMemoryCharge(unread: requestBytes);
         if (_isWelcomeQueued && _writeLoopTask.IsCompleted)
         {
@@ -259,6 +286,7 @@ internal sealed partial class WorkerConnection(
             {
                 await WriteMessageAsync(message.Write);
                 TryAdjustMemoryCharge(unread: _isClosed ? 0 : -message.Request);
+                CompleteWriteWaiters(++_writtenCount);
             }
         }
         catch (TimeoutException)
@@ -270,6 +298,14 @@ internal sealed partial class WorkerConnection(
             // The connection is gone. The session waits for a reconnect.
             _outgoingMessages.Clear();
             _streamEndSignal.TrySetException(e);
+        }
+    }
+
+    private void CompleteWriteWaiters(long writtenCount)
+    {
+        while (_writeWaiters.TryPeek(out var waiter) && waiter.Count <= writtenCount)
+        {
+            _writeWaiters.Dequeue().Written.SetResult();
         }
     }
 

@@ -43,6 +43,14 @@ internal sealed partial class WorkerEndpoint
         var http = context.GetHttpContext();
         return node.Scheduler.RunAsync(async () =>
         {
+            // A request need not list the session's leases.
+            var leases = id is null ? 0 : node.CountSessionLeases(id.Value);
+            if (leases > request.HeldLeases.Count + Limits.MaxRunsPerGrant)
+            {
+                await caller.Seat.EnterAsync(AdmissionClass.Poll, leases, mayReject: true, context.CancellationToken);
+            }
+
+            await node.YieldBeforeResumeAsync(leases);
             try
             {
                 return await new LongPoll(node, Math.Max(1, request.Max)) { Seat = caller.Seat }

@@ -16,6 +16,14 @@ internal static class WorkerSessions
                     engine.Queues.GetView(queue).Name))]
                 : ((string, string)[])[]);
 
+    /// <summary>The number of a session's leases; 0 if it is not open.</summary>
+    public static int CountSessionLeases(this Replica node, SessionId session) => node.Host.Read(
+        engine => engine.Sessions.TryFindNumber(session, out var number) ? engine.Sessions.CountLeases(number) : 0);
+
+    /// <summary>Resuming a session takes time for each of its leases, so with many it is long work.</summary>
+    public static Task YieldBeforeResumeAsync(this Replica node, int leases) =>
+        leases > Limits.MaxRunsPerGrant ? node.Scheduler.YieldAsync() : Task.CompletedTask;
+
     /// <summary>The error for a worker whose session for these queues could not be opened.</summary>
     public static ApiError ToSessionError(
         this Replica node, SessionRejectedException rejected, string ns, string queues) =>

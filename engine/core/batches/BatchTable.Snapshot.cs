@@ -20,7 +20,7 @@ internal sealed partial class BatchTable : ISnapshotPart
         {
             if (batch.GetFollowUp(kind).Stage == FollowUpStage.Pending)
             {
-                _pendingFollowUps.Add((batch.Number, kind));
+                PendingFollowUps.Add(batch.NamespaceNumber, new FollowUp(batch.Number, 0, kind));
             }
         }
     }

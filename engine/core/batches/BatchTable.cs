@@ -11,7 +11,6 @@ internal sealed partial class BatchTable : IDisposable
 
     private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
-    private readonly SortedSet<(long Batch, FollowUpKind Kind)> _pendingFollowUps = [];
 
     // Batches of schedule runs that finished during the current command.
     private readonly Queue<BatchState> _finishedScheduleRunBatches = [];
@@ -29,8 +28,7 @@ internal sealed partial class BatchTable : IDisposable
     public BatchJobs JobMembership { get; }
 
     /// <summary>The batch follow-ups that the leader has yet to submit.</summary>
-    public IEnumerable<FollowUp> PendingFollowUps =>
-        _pendingFollowUps.Select(static pending => new FollowUp(pending.Batch, 0, pending.Kind));
+    public FollowUpsByNamespace PendingFollowUps { get; } = new();
 
     /// <summary>The batch of a job; null if it has none.</summary>
     public BatchState? FindByJob(long seq) =>
@@ -268,7 +266,7 @@ internal sealed partial class BatchTable : IDisposable
         if (followUp.Stage == FollowUpStage.Waiting)
         {
             followUp.Stage = FollowUpStage.Pending;
-            _pendingFollowUps.Add((batch.Number, kind));
+            PendingFollowUps.Add(batch.NamespaceNumber, new FollowUp(batch.Number, 0, kind));
             _applyContext.XorIntoStateHash(HashFollowUp(batch.Number, kind));
             _applyContext.Effects.FollowUpsToSubmit.Add(new FollowUp(batch.Number, 0, kind));
         }
@@ -282,7 +280,7 @@ internal sealed partial class BatchTable : IDisposable
 
     private void DropFollowUp(BatchState batch, FollowUpKind kind)
     {
-        if (_pendingFollowUps.Remove((batch.Number, kind)))
+        if (PendingFollowUps.Remove(batch.NamespaceNumber, new FollowUp(batch.Number, 0, kind)))
         {
             _applyContext.XorIntoStateHash(HashFollowUp(batch.Number, kind));
         }

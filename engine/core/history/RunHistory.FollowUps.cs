@@ -9,6 +9,7 @@ internal sealed partial class RunHistory
     // Pending follow-ups. Each records its predecessor's queue, which cannot be deleted until the follow-up is
     // submitted.
     private readonly SortedSet<(long Seq, long Number, FollowUpKind Kind, uint Queue)> _pendingFollowUps = [];
+    private readonly FollowUpsByNamespace _followUpsByNamespace = new();
 
     // How many rejected follow-ups are kept for display. Older rejections are dropped.
     private const int MaxRejectedFollowUps = 100;
@@ -26,14 +27,13 @@ internal sealed partial class RunHistory
     }
 
     /// <summary>
-    /// Lists pending job follow-ups in predecessor order, then batch follow-ups. If there are too many, each kind may
-    /// use at least half of <c>countMax</c>.
+    /// Lists pending job follow-ups, then batch follow-ups. If there are too many, each kind may use at least half of
+    /// <paramref name="maxCount"/>, and namespaces take turns.
     /// </summary>
     public IReadOnlyList<FollowUp> ListPendingFollowUps(int maxCount)
     {
-        FollowUp[] batchFollowUps = [.. batches.PendingFollowUps.Take(maxCount)];
-        var jobFollowUps = _pendingFollowUps.Take(maxCount - Math.Min(batchFollowUps.Length, maxCount / 2))
-            .Select(static pending => new FollowUp(pending.Seq, pending.Number, pending.Kind));
+        FollowUp[] batchFollowUps = [.. batches.PendingFollowUps.List(maxCount)];
+        var jobFollowUps = _followUpsByNamespace.List(maxCount - Math.Min(batchFollowUps.Length, maxCount / 2));
         return [.. jobFollowUps.Concat(batchFollowUps).Take(maxCount)];
     }
 
@@ -52,6 +52,7 @@ internal sealed partial class RunHistory
             return false;
         }
 
+        _followUpsByNamespace.Remove(queues[pending.Queue].NamespaceNumber, followUp);
         queues.AdjustFollowUpCount(pending.Queue, -1);
         entry.XorIntoStateHash(HashFollowUp(in followUp));
         var others = _pendingFollowUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0));
@@ -85,6 +86,7 @@ internal sealed partial class RunHistory
     {
         PinRecord(followUp.ParentSeq);
         _pendingFollowUps.Add((followUp.ParentSeq, followUp.OutcomeNumber, followUp.Kind, queue));
+        _followUpsByNamespace.Add(queues[queue].NamespaceNumber, followUp);
         queues.AdjustFollowUpCount(queue, 1);
         entry.XorIntoStateHash(HashFollowUp(in followUp));
         entry.Effects.FollowUpsToSubmit.Add(followUp);

@@ -35,6 +35,8 @@ internal sealed partial class RunHistory : ISnapshotPart
     private void RestorePendingFollowUp((long Seq, long Number, FollowUpKind Kind, uint Queue) pending)
     {
         _pendingFollowUps.Add(pending);
+        _followUpsByNamespace.Add(
+            queues[pending.Queue].NamespaceNumber, new FollowUp(pending.Seq, pending.Number, pending.Kind));
         PinRecord(pending.Seq);
     }
 }

@@ -191,6 +191,23 @@ internal sealed partial class LeaseTable
         }
     }
 
+    private LeaseView? FindPlainBlockLease(uint session, FencingToken token)
+    {
+        foreach (var (first, slot) in _plainSlotsByFirstToken)
+        {
+            ref readonly var block = ref _blocks.GetReadOnly(slot);
+            if (block.SessionNumber == session && token.Value - first is >= 0 and < Limits.MaxRunsPerGrant and var at
+                && block.CopyTickets(new Ticket[Limits.MaxRunsPerGrant]) is var tickets && at < tickets.Length)
+            {
+                return block.IsRunFinished((int)at)
+                    ? null
+                    : CreateLeaseView(BuildRunRow(in tickets[(int)at], in block, slot, (int)at));
+            }
+        }
+
+        return null;
+    }
+
     private static RunRow BuildRunRow(in Ticket ticket, in BlockRow block, int slot, int position) => new()
     {
         Seq = ticket.Seq,

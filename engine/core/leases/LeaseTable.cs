@@ -193,6 +193,24 @@ internal sealed partial class LeaseTable(
         }
     }
 
+    public LeaseView? Find(uint session, FencingToken token)
+    {
+        if (!TryFindSession(session, out var state))
+        {
+            return null;
+        }
+
+        for (var slot = state.FirstLeaseSlot; slot >= 0; slot = runs[slot].NextLeaseSlot)
+        {
+            if (runs[slot].LeaseToken == token.Value)
+            {
+                return CreateLeaseView(in runs[slot]);
+            }
+        }
+
+        return FindPlainBlockLease(session, token);
+    }
+
     private LeaseView CreateLeaseView(in RunRow row)
     {
         var run = new LeasedRun(

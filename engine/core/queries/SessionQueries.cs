@@ -32,6 +32,12 @@ public sealed class SessionQueries
     /// <summary>Finds the number of a session that is open or was closed within the last day.</summary>
     public bool TryFindNumber(SessionId id, out uint number) => _leases.TryFindSession(id, out number);
 
+    /// <summary>The number of a session's leases; 0 if it is not open.</summary>
+    public int CountLeases(uint session) => _leases.TryFindSession(session, out var state) ? state.LeasedCount : 0;
+
+    /// <summary>Finds one of a session's leases. This is much cheaper than listing them.</summary>
+    public LeaseView? FindLease(uint session, FencingToken token) => _leases.Find(session, token);
+
     /// <summary>Lists a session's oldest leases, in fencing token order.</summary>
     public void ListLeases(uint session, List<LeaseView> into, int maxCount = int.MaxValue) =>
         _leases.List(session, into, maxCount);

@@ -23,6 +23,9 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
     // The queues that may have ready jobs. They are served round-robin by namespace, then by queue within a namespace.
     private readonly RoundRobinQueue<uint, QueueDemand> _candidateQueues = new();
     private TaskCompletionSource? _idleSignal;
+    private long _round;
+
+    public DeliveryBacklog Backlog { get; } = new(lanes.ScheduleFlush);
 
     /// <summary>Queues that have waiting sessions and may have ready jobs.</summary>
     public IEnumerable<uint> CandidateQueueIds => _candidateQueues.Select(static demand => demand.QueueId);
@@ -198,6 +201,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             }
         }
 
+        _round++;
         for (var queuesLeft = _candidateQueues.Count;
             queuesLeft > 0 && entry.GrantedSessions.Count < options.MaxLeaseGrantsPerEntry;
             queuesLeft--)
@@ -215,11 +219,25 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             {
                 _candidateQueues.Enqueue(demand.NamespaceId, demand);
                 demand.AddLeaseGrants(
-                    engine, entry, jobs, share, (session, grant) => AddGrantCommand(entry, session, grant));
+                    engine, entry, jobs, share, session => IsFull(engine, entry, session),
+                    (session, grant) => AddGrantCommand(entry, session, grant));
             }
 
             demand.ExpectedJobCount = 0;
         }
+    }
+
+    // Thousands of full sessions may share many queues, so each is examined once per entry.
+    private bool IsFull(JobEngine engine, PendingEntry entry, LiveSession session)
+    {
+        if (session.FullInRound != _round && (Backlog.IsFull(session)
+            || engine.Sessions.CountLeases(session.Number) - entry.CountLeasesFreedBy(session.Number)
+                >= session.GetMaxLeaseCount(entry.NowMs)))
+        {
+            session.FullInRound = _round;
+        }
+
+        return session.FullInRound == _round;
     }
 
     private void SignalIfIdle()

@@ -37,7 +37,8 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
     /// rejected a job as an unsupported type come last, because another worker may support that type.
     /// </summary>
     public void AddLeaseGrants(
-        JobEngine engine, PendingEntry entry, long jobsLeft, int grantsLeft, Action<LiveSession, Command> addGrant)
+        JobEngine engine, PendingEntry entry, long jobsLeft, int grantsLeft, Func<LiveSession, bool> isFull,
+        Action<LiveSession, Command> addGrant)
     {
         // Rotate the starting session for each log entry. The job count may be an overestimate, so with a fixed order
         // the later sessions could starve.
@@ -60,12 +61,11 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
             {
                 var session = _sessions[(int)((_roundRobinOffset + i) % _sessions.Count)];
                 if (!session.IsGrantProposed && !session.HasNoFreeSlots
-                    && session.HasRecentlyRejectedType(entry.NowMs) == toRejecters
+                    && session.HasRecentlyRejectedType(entry.NowMs) == toRejecters && !isFull(session)
                     && engine.Sessions.CanLeaseFromQueue(
                         session.Number, queue, ExpectedJobCount, entry.NowMs, ReadsSavedState(session)))
                 {
-                    var leased = (engine.Sessions.Find(session.Number)?.LeasedCount ?? 0)
-                        - entry.CountLeasesFreedBy(session.Number);
+                    var leased = engine.Sessions.CountLeases(session.Number) - entry.CountLeasesFreedBy(session.Number);
                     _prefetchCandidateSessions.Add((session, Math.Max(leased, session.SlotCount)));
                     Offer(session, session.SlotCount, leased);
                 }

@@ -11,9 +11,11 @@ namespace Sched.Leader;
 /// <param name="sink">The connection.</param>
 /// <param name="payloads">Reads the leased jobs' payloads.</param>
 /// <param name="snooze">Ends leases that cannot be delivered because their job records are corrupt.</param>
+/// <param name="adjustBacklog">Adds to the <see cref="DeliveryBacklog"/>, or subtracts from it.</param>
 /// <param name="logger">The logger.</param>
 internal sealed partial class WorkerSendQueue(
-    IWorkerSink sink, PayloadSource payloads, Func<LeaseView[], Task> snooze, ILogger logger)
+    IWorkerSink sink, PayloadSource payloads, Func<LeaseView[], Task> snooze, Action<long> adjustBacklog,
+    ILogger logger)
 {
     private readonly Queue<(Action Send, long Blocks)> _pendingNotices = new();
 
@@ -44,6 +46,9 @@ internal sealed partial class WorkerSendQueue(
         var number = BeginBlock();
         return () => LoadAndSendLeasesAsync(number, FencingToken.None, leases);
     }
+
+    /// <inheritdoc cref="IWorkerSink.WhenLeasesWrittenAsync"/>
+    public Task WhenLeasesWrittenAsync() => sink.WhenLeasesWrittenAsync();
 
     /// <inheritdoc cref="IWorkerSink.SendRecall"/>
     public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens) =>
@@ -89,6 +94,13 @@ internal sealed partial class WorkerSendQueue(
             return;
         }
 
+        var bytes = 0L;
+        foreach (var lease in leases)
+        {
+            bytes += 1L << lease.Run.SizeBytesLog2;
+        }
+
+        adjustBacklog(bytes);
         try
         {
             var block = await payloads.LoadLeasedJobsAsync(firstToken, leases, () => !_isClosed);
@@ -109,6 +121,13 @@ internal sealed partial class WorkerSendQueue(
 
         _loadingBlockNumbers.Remove(number);
         SendReadyNotices();
+        _ = RemoveFromBacklogAsync(bytes);
+    }
+
+    private async Task RemoveFromBacklogAsync(long bytes)
+    {
+        await WhenLeasesWrittenAsync();
+        adjustBacklog(-bytes);
     }
 
     private void SendAfterEarlierLeases(Action send)

@@ -102,8 +102,14 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private static string GetNamespace(Proposal proposal) =>
-        proposal.Command is SubmitBlock block ? block.Namespace : ((SubmitJobs)proposal.Command).Namespace;
+    // Follow-ups have a turn of their own. The leader submits those of all namespaces together, so they must not wait
+    // behind the requests of one.
+    private static string GetNamespace(Proposal proposal) => proposal.Command switch
+    {
+        SubmitJobs { Jobs: [{ SourceFollowUp: not null }] } => "",
+        SubmitJobs submit => submit.Namespace,
+        var command => ((SubmitBlock)command).Namespace,
+    };
 
     private static bool HasSubmitOf(string namespaceName, IEnumerable<Proposal> proposals) =>
         proposals.Any(each => each.Command is SubmitJobs or SubmitBlock && GetNamespace(each) == namespaceName);

@@ -8,6 +8,9 @@ public interface IWorkerSink
     /// <summary>Sends new leases, or resends leases that the worker did not list when it resumed its session.</summary>
     void SendLeases(DeliveredBlock block);
 
+    /// <summary>Completes when the sink no longer holds any of the leases that it was given so far.</summary>
+    Task WhenLeasesWrittenAsync() => Task.CompletedTask;
+
     void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices);
 
     /// <summary>

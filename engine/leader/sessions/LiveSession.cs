@@ -105,6 +105,12 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>True when the last grant found ready jobs but no free slot. An ack or new credit resets it.</summary>
     public bool HasNoFreeSlots { get; set; }
 
+    /// <summary>The last of the dispatcher's rounds that found the session unable to take any job.</summary>
+    public long FullInRound { get; set; }
+
+    /// <summary>The session's part of the <see cref="DeliveryBacklog"/>.</summary>
+    public long UndeliveredBytes { get; set; }
+
     /// <summary>
     /// The server-side session timeout: the TTL plus a safety margin. A worker that loses contact stops its handlers
     /// after the TTL minus 1%, so it always stops before the server reassigns its jobs.

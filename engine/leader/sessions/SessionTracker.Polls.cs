@@ -16,10 +16,7 @@ internal sealed partial class SessionTracker
         }
 
         var session = _sessions.GetValueOrDefault(number);
-        var ranMs = session is not null
-            ? ReadLeases(session).Leases.Where(lease => lease.Token == item.Token)
-                .Select(lease => NowMs - lease.Run.LeasedAtMs).FirstOrDefault()
-            : 0;
+        var ranMs = FindLease(number, item.Token) is { } lease ? NowMs - lease.Run.LeasedAtMs : 0;
         item = item with { RunMs = (int)Math.Clamp(ranMs, 0, int.MaxValue) };
         var ack = new AckRuns(number, FencingToken.None, 0, default, [item]) { MeanRunUs = 1_000 * item.RunMs };
         var applied = await ProposeAcksAsync(session, ack);
@@ -57,10 +54,9 @@ internal sealed partial class SessionTracker
         }
 
         await KeepAliveAsync(session);
-        var mustStop = ReadLeases(session).Leases
-            .Where(lease => lease.Token == token)
-            .Select(lease => (bool?)(lease.Run.IsCancelling || NowMs - lease.Run.LeasedAtMs >= lease.RunTimeoutMs))
-            .FirstOrDefault();
+        bool? mustStop = FindLease(session.Number, token) is { } lease
+            ? lease.Run.IsCancelling || NowMs - lease.Run.LeasedAtMs >= lease.RunTimeoutMs
+            : null;
         if (mustStop is not null && progress is var (percent, note))
         {
             session.ProgressByToken[token.Value] = new RunProgress(percent, note, NowMs);
@@ -106,6 +102,9 @@ internal sealed partial class SessionTracker
     // Returns the session's numeric ID; 0 if there is no such session.
     private uint FindSessionNumber(SessionId id) =>
         _engineHost.Read(engine => engine.Sessions.TryFindNumber(id, out var number) ? number : 0);
+
+    private LeaseView? FindLease(uint session, FencingToken token) =>
+        _engineHost.Read(engine => engine.Sessions.FindLease(session, token));
 
     private void OnLeaseEnded(LiveSession? session)
     {

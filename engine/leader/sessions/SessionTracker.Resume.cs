@@ -34,7 +34,7 @@ internal sealed partial class SessionTracker
             FirstOwnToken = all.Select(static lease => lease.Token.Value + 1).DefaultIfEmpty().Max(),
             LostLeaseTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
         };
-        RedeliverMissedLeases(session.NamespaceId, session.Connection, leases, hello.HeldTokens);
+        RedeliverMissedLeases(session, session.Connection.SendQueue, leases, hello.HeldTokens);
 
         // The worker may have missed a cancellation or a recall while it was disconnected.
         RepeatCancellations(session.Connection, leases);
@@ -47,8 +47,9 @@ internal sealed partial class SessionTracker
         return session.Connection;
     }
 
-    private WorkerSendQueue CreateSendQueue(LiveSession session, IWorkerSink sink) =>
-        new(sink, _payloadSource, leases => ReleaseCorruptLeasesAsync(session, leases), _logger);
+    private WorkerSendQueue CreateSendQueue(LiveSession session, IWorkerSink sink) => new(
+        sink, _payloadSource, leases => ReleaseCorruptLeasesAsync(session, leases),
+        bytes => _dispatcher.Backlog.Adjust(session, bytes), _logger);
 
     // Releases leases whose job records are corrupt, so that they do not occupy worker slots. Acking them as an
     // unsupported type does not use up an attempt. The jobs become ready again within a minute, and another leader may
@@ -81,7 +82,8 @@ internal sealed partial class SessionTracker
 
     // Resends the session's leases that the reconnecting worker did not report as held, which means that it never
     // received them. A short request can ask for megabytes again and again, so a namespace reads one block at a time.
-    private void RedeliverMissedLeases(uint ns, SessionConnection connection, List<LeaseView> leases, long[] heldTokens)
+    private void RedeliverMissedLeases(
+        LiveSession session, WorkerSendQueue sendQueue, List<LeaseView> leases, long[] heldTokens)
     {
         var held = heldTokens.ToHashSet();
         var missed = leases.Where(lease => !held.Contains(lease.Token.Value));
@@ -89,7 +91,15 @@ internal sealed partial class SessionTracker
         {
             foreach (var part in queue.Chunk(Limits.MaxRunsPerGrant))
             {
-                ResendInTurn(ns, connection.SendQueue.PrepareResend(part));
+                var resend = sendQueue.PrepareResend(part);
+                ResendInTurn(session.NamespaceId, async () =>
+                {
+                    await resend();
+                    if (_dispatcher.Backlog.IsNamespaceFull(session))
+                    {
+                        await sendQueue.WhenLeasesWrittenAsync();
+                    }
+                });
             }
         }
     }

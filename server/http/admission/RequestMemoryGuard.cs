@@ -54,7 +54,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             || MethodPermissions.IsReflection(context.Request.Path.Value)))
         {
             context.Features.Set<IRequestBodyPipeFeature>(new MessageReader(
-                context.Request.BodyReader, reader => BufferRequestAsync(context, reader, held, isStream: true), held));
+                context.Request.BodyReader, reader => BufferStreamMessageAsync(context, reader, held), held));
             await next(context);
             return;
         }
@@ -73,6 +73,13 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
 
         await next(context);
         await FlushLargeResponseAsync(context, held);
+    }
+
+    // A worker's messages are parsed on the node's scheduler, where a large one is long work.
+    private async ValueTask BufferStreamMessageAsync(HttpContext context, PipeReader reader, MemoryReservation held)
+    {
+        await BufferRequestAsync(context, reader, held, isStream: true);
+        await node.Scheduler.YieldAsync();
     }
 
     // Reserves memory for a dashboard form without reading or authenticating it, because users have no token before

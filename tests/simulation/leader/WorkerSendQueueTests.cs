@@ -26,7 +26,7 @@ public sealed class WorkerSendQueueTests : IDisposable
             _host, _reader, new LeaderClock(time), time, new LeaderOptions(),
             NullLogger.Instance);
         _outbox = new WorkerSendQueue(
-            new Sink(_sent, _names), source, static _ => Task.CompletedTask, NullLogger.Instance);
+            new Sink(_sent, _names), source, static _ => Task.CompletedTask, static _ => { }, NullLogger.Instance);
     }
 
     public void Dispose() => _host.Dispose();

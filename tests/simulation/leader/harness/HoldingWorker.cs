@@ -12,6 +12,11 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
     /// <summary>Whether the test expects the session to end.</summary>
     public bool MayBeClosed { get; init; }
 
+    public string Namespace { get; init; } = JobEngine.DefaultNamespace;
+
+    /// <summary>Completes when the worker reads its connection.</summary>
+    public Task Reading { get; init; } = Task.CompletedTask;
+
     public List<LeaseView> Leases { get; } = [];
 
     public List<LeaseNotice> Notices { get; } = [];
@@ -21,17 +26,19 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
     public List<long> RecalledTokens { get; } = [];
 
     /// <summary>Opens the worker's session, or resumes it, and waits for the leases.</summary>
-    public async Task ConnectAsync(int slots)
+    public async Task ConnectAsync(int slots, long bytes = 1 << 20)
     {
         var hello = new WorkerHello(
-            JobEngine.DefaultNamespace, [queue], "holding", "1", Limits.MaxSessionTtlMs, Session?.SessionIdText ?? "",
+            Namespace, [queue], "holding", "1", Limits.MaxSessionTtlMs, Session?.SessionIdText ?? "",
             [.. Leases.Select(static lease => lease.Token.Value)], []);
         Session = await leader.Runtime.OpenWorkerSessionAsync("test", hello, this);
-        Session.SetCredit(slots, prefetch: 0, bytes: 1 << 20);
+        Session.SetCredit(slots, prefetch: 0, bytes);
         await leader.PauseAsync(TimeSpan.FromSeconds(2));
     }
 
     public void SendLeases(DeliveredBlock block) => Leases.AddRange(block.Runs.Select(static run => run.Lease));
+
+    public Task WhenLeasesWrittenAsync() => Reading;
 
     public void SendRecall(IReadOnlyList<string> queues, IReadOnlyList<long> tokens)
     {
