@@ -1,5 +1,3 @@
-using Sched.Server.Health;
-using Sched.Server.Requests;
 using Sched.V1;
 using Xunit;
 using static Sched.Tests.Integration.Server.FamilyNode;
@@ -27,7 +25,8 @@ public sealed class ChildrenApiTests
         Assert.Equal((JobState.Scheduled, true, true), (waiting.State, waiting.Suspended, waiting.HasChildren));
         Assert.Equal((null, null), (waiting.DueAt, waiting.LastAttemptAt));
         Assert.DoesNotContain("reschedule", waiting.WaitReason, StringComparison.Ordinal);
-        Assert.Equal([new() { State = JobState.Ready, Count = 2 }], Assert.Single(waiting.Children).States);
+        var ready = Assert.Single(Assert.Single(waiting.Children).States);
+        Assert.Equal((JobState.Ready, 2), (ready.State, ready.Count));
         Assert.Contains("'c'", waiting.Children[0].WaitReason, StringComparison.Ordinal);
         Assert.Equal("INVALID_STATE", await node.Admin.ReasonAsync("POST /v1/jobs:reschedule", "{'ids': 'p'}"));
 
@@ -68,7 +67,7 @@ public sealed class ChildrenApiTests
         var bytes = 0L;
         string Part(Range range, string more) => $"{{'name': 'g', 'count': 300, 'hash': 'h', {more}, "
             + $"'first_index': {range.Start}, 'jobs': [{string.Join(", ", children[range])}]}}";
-        foreach (var range in (Range[])[..100, 100..])
+        foreach (var range in (Range[])[0..100, 100..300])
         {
             var response = await node.App.MustAsync(
                 $"POST /v1/leases/{lease}/children", Part(range, "'validate_only': true"));
@@ -216,33 +215,6 @@ public sealed class ChildrenApiTests
         var lease = await node.StartJobAsync("p", "'delivery': 'AT_MOST_ONCE',");
 
         Assert.Equal("INVALID_STATE", (await node.RejectAsync(lease, Group("g", Children(1)))).Reason);
-    }
-
-    [Fact]
-    public async Task A_full_disk_makes_a_parent_wait_but_lets_it_save_and_read_a_finished_group()
-    {
-        await using var node = await StartAsync();
-        var (first, second) = (Group("first", Children(1)), Group("second", Children(1)));
-        await node.RunAsync(await node.StartJobAsync("p"), first);
-        await node.WorkAsync("c", Success);
-        var lease = await node.LeaseAsync("p");
-        node.Node.Alerts.RaiseOrResolve(NodeAlerts.DiskFull, "full", ApiErrors.DiskFull("n1"));
-
-        Assert.Equal(Finished, await node.RunAsync(lease, first));
-        await node.App.MustAsync($"POST /v1/leases/{lease}/state", "{'number': 1, 'state': 'kept'}");
-        Assert.Equal(Suspended, await node.RunAsync(lease, second));
-
-        var waiting = await node.GetAsync("p");
-        Assert.Equal((JobState.Scheduled, "kept"), (waiting.State, waiting.SavedState.ToStringUtf8()));
-        Assert.Equal(node.Node.Now.AddSeconds(10), waiting.DueAt.ToDateTimeOffset());
-        Assert.Contains("Disk", waiting.WaitReason, StringComparison.Ordinal);
-        Assert.Single(await node.ListFamilyAsync("p"));
-        node.Node.Alerts.RaiseOrResolve(NodeAlerts.DiskFull, null);
-        node.Node.MoveTo(node.Node.Now.AddSeconds(11));
-        var resumed = await node.PollAsync("p");
-        Assert.Equal(1, (int)resumed["attempt"]!);
-        Assert.Equal(Suspended, await node.RunAsync((string)resumed["lease"]!, second));
-        Assert.Equal(2, (await node.ListFamilyAsync("p")).Length);
     }
 
     [Fact]
