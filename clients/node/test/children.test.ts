@@ -56,7 +56,7 @@ describe("children", { concurrency: 6 }, () => {
     const own = { queue: "own", key: "own", headers: { own: "2" } };
     const reported: unknown[] = [];
     sched.job("report", {}, async (_, { id, queue, key, headers }) => {
-      reported.push([queue, key, (await read(`jobs/${id}`)).spec.priority, headers.user, headers.own]);
+      reported.push([queue, key, (await read(`jobs/${id}`)).priority, headers.user, headers.own]);
     });
     const options = { queue: "parents", key: "tenant", priority: 1, headers: { user: "1" } };
     const parent = sched.job("parent", options, async (_, job) => {

@@ -211,11 +211,13 @@ describe("steps", { concurrency: 6 }, () => {
       if (!path.endsWith("/state") || saves.length > 1) return pass();
       return response.writeHead(400).end(JSON.stringify({ code: 9, reason: "FEATURE_NOT_ENABLED", message: "No." }));
     });
-    const reasons: string[] = [];
+    const events: string[] = [];
 
-    const job = await runJob(t, sched, (job) => job.step("a", ignore).catch((e: SchedError) => reasons.push(e.reason)));
+    const { state } = await runJob(t, sched, async (job) => {
+      events.push(await job.step("a", () => `attempt ${job.attempt}`).catch((error: SchedError) => error.reason));
+    });
 
-    assert.deepEqual([job.state, job.attempts, reasons], ["SUCCEEDED", 2, ["FEATURE_NOT_ENABLED"]]);
+    assert.deepEqual([state, events], ["SUCCEEDED", ["FEATURE_NOT_ENABLED", "attempt 2"]]);
   });
 
   it("a job that waits for capacity runs no step and sends no ack", async (t) => {

@@ -131,6 +131,17 @@ describe("waits", { concurrency: 6 }, () => {
     assert.deepEqual([state, error], ["SUCCEEDED", undefined]);
   });
 
+  it("a waiting step waits again if the cluster has no outcome", async (t) => {
+    const { sched } = await connect();
+    const jobs = await submitCancelled(sched, "x");
+    const handler = (job: JobContext) =>
+      job.step("a", async () => assert.equal((await job.waitFor({ jobs })).targets[0]?.status, "CANCELLED"));
+
+    const { state, error } = await runJob(t, sched, handler, { state: '{"steps":[["a","waiting"]]}' });
+
+    assert.deepEqual([state, error], ["SUCCEEDED", undefined]);
+  });
+
   it("a dependent reads the outcomes of its jobs and batches", async (t) => {
     const { sched } = await connect();
     const last = sched.job("last", {}, async (_, job) => {

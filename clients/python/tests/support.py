@@ -7,6 +7,7 @@ import os
 import socket
 import ssl
 import sys
+import uuid
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
@@ -68,7 +69,7 @@ async def run_job(
     function: Callable[[], Any] = coroutine if inspect.iscoroutinefunction(handler) else blocking
     handle = await sched.job(name="handler", queue=name, retry=retry)(function).using(id=name).submit()
     if state is not None:
-        poll = {"session": name, "capabilities": ["saved_state"], "wait": "30s"}
+        poll = {"session": str(uuid.uuid4()), "capabilities": ["saved_state"], "wait": "30s"}
         [leased] = (await sched.call("POST", f"/v1/queues/{name}:poll", poll))["jobs"]
         await sched.call("POST", f"/v1/leases/{leased['lease']}/state", {"number": 1, "state": state})
         await sched.call("POST", f"/v1/leases/{leased['lease']}", {"release": True})

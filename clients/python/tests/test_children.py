@@ -96,7 +96,7 @@ async def test_a_child_inherits_what_neither_it_nor_its_definition_sets(sched: A
     infos.sort(key=lambda info: info.child_of.index if info.child_of else -1)
 
     assert [info.child_of for info in infos] == [ChildOrigin(handle.id, "g", index) for index in range(4)]
-    assert [(info.queue, *map(info.raw["spec"].get, ("key", "priority", "headers"))) for info in infos] == [
+    assert [(info.queue, *map(info.raw.get, ("key", "priority", "headers"))) for info in infos] == [
         (name, "tenant", 1, {"user": "1"}),
         (name, "tenant", 1, {"user": "1"}),
         ("default", "tenant", 5, {"user": "1"}),

@@ -314,18 +314,18 @@ async def test_a_job_with_one_attempt_fails_before_its_first_step(sched: AsyncSc
 
 
 async def test_a_rejected_save_fails_the_attempt_even_if_it_is_caught(proxy: Proxy, name: str) -> None:
-    reasons: list[str] = []
+    events: list[str] = []
 
     def handler(job: JobContext) -> None:
         try:
-            job.step("a", int)
+            events.append(job.step("a", lambda: f"attempt {job.attempt}"))
         except SchedError as error:
-            reasons.append(error.reason)
+            events.append(error.reason)
 
     proxy.once(SchedError("No.", "FEATURE_NOT_ENABLED", code=9), lambda request: request.path.endswith("/state"))
     job = await run_job(AsyncSched(proxy.url), name, handler)
 
-    assert (job.state, job.attempts, reasons) == (JobState.SUCCEEDED, 2, ["FEATURE_NOT_ENABLED"])
+    assert (job.state, events) == (JobState.SUCCEEDED, ["FEATURE_NOT_ENABLED", "attempt 2"])
 
 
 async def test_a_job_that_waits_for_capacity_runs_no_step_and_sends_no_ack(proxy: Proxy, name: str) -> None:

@@ -176,6 +176,17 @@ async def test_a_waiting_step_waits_again_after_an_inserted_step_has_waited(sche
     assert (job.state, job.error) == (JobState.SUCCEEDED, "")
 
 
+async def test_a_waiting_step_waits_again_if_the_cluster_has_no_outcome(sched: AsyncSched, name: str) -> None:
+    ids = await cancelled_jobs(sched, 1)
+
+    def handler(job: JobContext) -> None:
+        assert job.step("a", lambda: job.wait_for(ids).targets[0].status) == "CANCELLED"
+
+    job = await run_job(sched, name, handler, state='{"steps":[["a","waiting"]]}')
+
+    assert (job.state, job.error) == (JobState.SUCCEEDED, "")
+
+
 async def test_a_dependent_reads_the_outcomes_of_its_jobs_and_batches(sched: AsyncSched, name: str) -> None:
     @sched.job(queue=name)
     def last() -> list[list[str]]:

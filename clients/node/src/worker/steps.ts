@@ -82,7 +82,6 @@ export class StepRunner {
 
   async waitFor(options: WaitForOptions): Promise<WaitOutcome> {
     const step = this.#runningStep("waitFor()");
-    this.#guard.check();
     if (step.isInWait || step.outcome) {
       const fix = "Pass all targets to one call, or give each wait its own step.";
       this.#guard.fail(`Step '${step.name}' waits twice. ${fix}`);
@@ -91,8 +90,11 @@ export class StepRunner {
     const wait = waitForOptions(options, "targets");
     step.isInWait = true;
     try {
-      if (this.#saved?.get(step.name)?.status !== "waiting") return await this.#suspend(step.name, wait);
-      step.outcome = this.#match(step.name, await this.#lease.read<WireAwaited>("awaited"), wait.jobs, wait.batches);
+      this.#guard.check();
+      const isResumed = this.#saved?.get(step.name)?.status === "waiting";
+      const awaited = isResumed ? await this.#lease.read<WireAwaited>("awaited") : {};
+      if (!awaited.targets?.length) return await this.#suspend(step.name, wait);
+      step.outcome = this.#match(step.name, awaited, wait.jobs, wait.batches);
       return step.outcome;
     } finally {
       step.isInWait = false;

@@ -226,8 +226,9 @@ class StepRunner:
 
     async def _wait(self, step: _RunningStep, wait: Json) -> WaitOutcome:
         try:
-            if self._record_of(step).status == "waiting":
-                step.outcome = self._match(step, parse_wait_outcome(await self._lease.read("awaited")), wait)
+            is_resumed = self._record_of(step).status == "waiting"
+            if is_resumed and (outcome := parse_wait_outcome(await self._lease.read("awaited"))).targets:
+                step.outcome = self._match(step, outcome, wait)
                 return step.outcome
 
             # The cluster keeps only the last suspension, so any other waiting step has to wait again.
