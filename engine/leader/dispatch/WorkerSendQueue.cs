@@ -97,7 +97,7 @@ internal sealed partial class WorkerSendQueue(
         var bytes = 0L;
         foreach (var lease in leases)
         {
-            bytes += 1L << lease.Run.;
+            bytes += 1L << lease.Run.PayloadSizeLog2;
         }
 
         adjustBacklog(bytes);
