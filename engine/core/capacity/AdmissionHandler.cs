@@ -84,7 +84,13 @@ internal sealed class AdmissionHandler(
     /// <summary>Lets the namespaces take turns at admitting a waiter, until a whole round has admitted none.</summary>
     public void Settle()
     {
-        precedence.RemoveExpired();
+        // An idle family may be waiting for a family that needs the reserve.
+        while (precedence.TryExpireNext(out var ns))
+        {
+            stateReserve.WriteOff(ns);
+            referenceReserve.WriteOff(ns);
+        }
+
         stateReserve.Refresh();
         referenceReserve.Refresh();
         if (!claims.HasTurnsLeft)

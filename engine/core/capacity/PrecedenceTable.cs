@@ -51,14 +51,18 @@ internal sealed class PrecedenceTable(ApplyContext entry) : ISnapshotPart
         }
     }
 
-    /// <summary>Takes precedence from the jobs whose families have been idle for too long.</summary>
-    public void RemoveExpired()
+    /// <summary>Takes precedence from a job whose family has been idle for too long, if there is one.</summary>
+    public bool TryExpireNext(out uint ns)
     {
-        while (NextExpiryMs <= entry.ClockMs)
+        ns = _expiries.Min.Namespace;
+        if (NextExpiryMs > entry.ClockMs)
         {
-            var row = _rows[_expiries.Min.Namespace];
-            Put(row with { Holders = row.Holders[..^1], Lapsed = [.. row.Lapsed.Union([row.HolderSeq])] });
+            return false;
         }
+
+        var row = _rows[ns];
+        Put(row with { Holders = row.Holders[..^1], Lapsed = [.. row.Lapsed.Union([row.HolderSeq])] });
+        return true;
     }
 
     public void SerializeFields(ref SnapshotFields fields) =>

@@ -43,6 +43,9 @@ internal sealed class ReservePool(
         Put(loan with { Used = loan.Used + added, Limit = limit });
     }
 
+    /// <summary>Ends a namespace's loan, although it has not been repaid.</summary>
+    public void WriteOff(uint ns) => Put(new Loan(ns, 0, 0, 0));
+
     /// <summary>Brings the loans up to date, and ends those of namespaces that are within their share again.</summary>
     public void Refresh()
     {

@@ -10,7 +10,7 @@ internal sealed class AdmissionRules(ModelState state)
 {
     private readonly ReturnTransitions _moves = new(state);
 
-    // The last claim that borrowed from a reserve, for each namespace that has not been within its shares since.
+    // The last claim that borrowed from a reserve, by namespace, until the shares suffice or a job loses precedence.
     private readonly Dictionary<string, ModelClaim> _loans = [];
 
     /// <summary>Admits a leased run, which uses up its reservation, or else ends its lease.</summary>
@@ -72,7 +72,11 @@ internal sealed class AdmissionRules(ModelState state)
 
         foreach (var space in state.Namespaces.Values)
         {
-            space.Precedence.Expire(state.SteadyMs);
+            if (space.Precedence.Expire(state.SteadyMs))
+            {
+                _loans.Remove(space.Name);
+            }
+
             while (ListCandidates(space).FirstOrDefault(IsAdmitted) is { } admitted)
             {
                 state.Reserve(admitted);

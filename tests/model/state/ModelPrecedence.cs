@@ -37,8 +37,10 @@ internal sealed class ModelPrecedence
         Lapsed.Remove(run);
     }
 
-    public void Expire(long steadyMs)
+    /// <summary>Returns whether a job has lost its precedence.</summary>
+    public bool Expire(long steadyMs)
     {
+        var count = Holders.Count;
         while (Holders is [.., var holder] && steadyMs - _activeMs[holder] >= TimeoutMs * Math.Pow(2, Lapsed.Count))
         {
             Holders.Remove(holder);
@@ -47,5 +49,7 @@ internal sealed class ModelPrecedence
                 Lapsed.Add(holder);
             }
         }
+
+        return Holders.Count < count;
     }
 }
