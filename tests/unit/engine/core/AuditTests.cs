@@ -23,6 +23,8 @@ public sealed class AuditTests
         [typeof(AckRuns)] = IsWork,
         [typeof(ReleaseRuns)] = IsWork,
         [typeof(SaveState)] = IsWork,
+        [typeof(RunChildren)] = IsWork,
+        [typeof(ChildStep)] = IsOwn,
         [typeof(Genesis)] = IsOwn,
         [typeof(NewTerm)] = IsOwn,
         [typeof(AdvanceTime)] = IsOwn,

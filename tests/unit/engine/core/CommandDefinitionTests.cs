@@ -68,6 +68,8 @@ public sealed class CommandDefinitionTests
         [typeof(GrantLeases)] = [],
         [typeof(GrantResumableLeases)] = [],
         [typeof(SaveState)] = [ExpandsLeases, Prefetches],
+        [typeof(RunChildren)] = [ExpandsLeases],
+        [typeof(ChildStep)] = [ExpandsLeases, ReadsJobs],
         [typeof(AckRuns)] = [Splits, ExpandsLeases, Prefetches],
         [typeof(ReleaseRuns)] = [Splits, ExpandsLeases, Prefetches],
     };

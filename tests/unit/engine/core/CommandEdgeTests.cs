@@ -41,6 +41,9 @@ public sealed class CommandEdgeTests
         },
     };
 
+    private static readonly RunChildren Group =
+        new(new LeaseRef(1, 4, Token.Plus(2)), "g", 1, "hash"u8.ToArray(), ChildrenAction.Start) { QuotaBytes = 9_000 };
+
     private static readonly Dictionary<string, Command> Commands = new()
     {
         ["genesis"] = ModelCheckedEngine.Genesis,
@@ -99,9 +102,12 @@ public sealed class CommandEdgeTests
             "default", ["q"], [Job with
             {
                 Spec = Job.Spec with { After = "a"u8.ToArray() },
-                Parents = new Parents([new WaitTarget(2, IsBatch: false)], WaitKind.WaitOnFailure),
-                ChildOf = new LeaseRef(1, 4, Token.Plus(2)),
+                Dependencies = new Dependencies([new WaitTarget(2, IsBatch: false)], WaitKind.WaitOnFailure),
+                Child = new ChildRef(Group.Lease, Group.Name, 0),
             }]),
+        ["group"] = Group,
+        ["later group"] = Group with { Action = ChildrenAction.RetryLater },
+        ["child step"] = new ChildStep(1, GroupStage.Cancelling, 1, [8]),
         ["release"] = new ReleaseRuns(1, [new RunRef(2, Token)]) { Started = [Token] },
         ["new schedule"] = Put(new ScheduleSpec { Name = "new"u8.ToArray(), BackfillAfterMs = 5 }),
         ["schedule"] = Put(new ScheduleSpec { Name = "s"u8.ToArray() }),
@@ -185,7 +191,7 @@ public sealed class CommandEdgeTests
             Apply(NowMs, new AckRuns(1, default, 0, default, [new AckItem(2, Token, AckType.Fail, default)]));
         }
 
-        Apply(NowMs, command);
+        Apply(NowMs, [.. CreatePrerequisites(command), command]);
         var all = Enumerable.Range(1, 16).Select(seq => new JobRef(JobIds.FormatFromSeq(seq))).ToArray();
         foreach (var clockMs in new[] { NowMs + DayMs, long.MaxValue })
         {
@@ -209,6 +215,18 @@ public sealed class CommandEdgeTests
             new EntryHeader(
                 engine.LastAppliedIndex + 1, 1, clockMs, 1), commands, new Result[commands.Length], effects);
     }
+
+    // A child needs its group, and a step also needs a cancelled parent.
+    private static Command[] CreatePrerequisites(Command command) => command switch
+    {
+        SubmitJobs { Jobs: [{ Child: not null }] } => [Group],
+        ChildStep =>
+        [
+            Group, new SubmitJobs("default", ["q"], [Job with { Child = new ChildRef(Group.Lease, Group.Name, 0) }]),
+            new CancelJobs("default", [new JobRef(JobIds.FormatFromSeq(Group.Lease.Seq))], Force: true),
+        ],
+        _ => [],
+    };
 
     // Every record must be serializable, because a real store writes records while the entry is applied.
     private static void CheckRecords(InMemoryJobStore store)

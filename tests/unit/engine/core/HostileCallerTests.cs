@@ -44,9 +44,10 @@ public sealed class HostileCallerTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_forged_lease_does_not_expand_the_block_of_another_session(bool isChild)
+    [InlineData(nameof(SaveState))]
+    [InlineData(nameof(RunChildren))]
+    [InlineData(nameof(SubmitJobs))]
+    public void A_forged_lease_does_not_expand_the_block_of_another_session(string command)
     {
         using var forged = new KeyedEngine();
         using var unknown = new KeyedEngine();
@@ -61,9 +62,12 @@ public sealed class HostileCallerTests
             cluster.Submit("");
             var run = cluster.Lease(1)[0];
             var lease = new LeaseRef(0, run.Seq, run.Token.Plus(tokenOffset));
-            Assert.Equal(
-                ResultCode.LeaseLost,
-                isChild ? cluster.SubmitOne(Child(lease, "child")).Code : cluster.SaveText(lease).Code);
+            Assert.Equal(ResultCode.LeaseLost, command switch
+            {
+                nameof(SaveState) => cluster.SaveText(lease).Code,
+                nameof(RunChildren) => cluster.RunGroup(lease, 1).Code,
+                _ => cluster.SubmitChild(lease, 0, Job("")).Code,
+            });
         }
     }
 

@@ -19,14 +19,8 @@ public sealed partial class LimitTests
         }),
         [nameof(Limits.MaxWaitTargets)] = n => InGroup(cluster =>
         {
-            long[] parents = [.. cluster.Submit((int)n).Items.Select(static item => item.RunSeq)];
-            return cluster.Submit(1, WaitJobs.After(parents)).Items[0].Code == ResultCode.Done;
-        }),
-        [nameof(Limits.MaxChildrenPerJob)] = n => InGroup(cluster =>
-        {
-            var lease = LeaseFirstJob(cluster);
-            cluster.SavedStates.Put(new SavedStateView(1, 1) { ChildCount = (int)n - 1 });
-            return cluster.Submit(1, WaitJobs.Child(lease, "c")).Items[0].Code == ResultCode.Done;
+            long[] dependencies = [.. cluster.Submit((int)n).Items.Select(static item => item.RunSeq)];
+            return cluster.Submit(1, WaitJobs.After(dependencies)).Items[0].Code == ResultCode.Done;
         }),
         [nameof(Limits.MaxSuspensionsPerJob)] = n => Suspends(Limits.DefaultSuspensionMs, earlierCount: (int)n - 1),
         [nameof(Limits.MinSuspensionMs)] = n => Suspends(n),
@@ -45,14 +39,6 @@ public sealed partial class LimitTests
             cluster.Apply(new CancelJobs("default", KeyedEngine.Ids(1), Force: true));
             return cluster.Engine.Runs.LiveCount == 0;
         }),
-        [nameof(Limits.MaxUnpinsPerEntry)] = n => InGroup(cluster =>
-        {
-            var lease = LeaseFirstJob(cluster);
-            cluster.Apply(new SubmitJobs(
-                "default", ["q"], [.. Enumerable.Range(0, (int)n).Select(i => WaitJobs.Child(lease, $"c{i}"))]));
-            cluster.Apply(new CancelJobs("default", KeyedEngine.Ids(1), Force: true));
-            return !cluster.Engine.Waits.IsPinned(n + 1);
-        }),
     };
 
     [Theory]
@@ -62,21 +48,43 @@ public sealed partial class LimitTests
         Assert.Equal(isAccepted, SavesAfter(count - 1, "default"));
 
     [Theory]
-    [InlineData(0, Limits.MaxWaitReferences / 2, ResultCode.Done)]
-    [InlineData(0, (Limits.MaxWaitReferences / 2) + 1, ResultCode.TooManyWaitReferences)]
-    [InlineData(Limits.MaxWaitReferences / 2, Limits.MaxWaitReferences / 4, ResultCode.Done)]
-    [InlineData(Limits.MaxWaitReferences / 2, (Limits.MaxWaitReferences / 4) + 1, ResultCode.TooManyWaitReferences)]
-    public void A_namespace_gets_half_of_the_wait_references_that_others_leave(int others, int own, ResultCode expected)
+    [InlineData(0, Limits.MaxWaitReferences / 2, true)]
+    [InlineData(0, (Limits.MaxWaitReferences / 2) + 1, false)]
+    [InlineData(Limits.MaxWaitReferences / 2, Limits.MaxWaitReferences / 4, true)]
+    [InlineData(Limits.MaxWaitReferences / 2, (Limits.MaxWaitReferences / 4) + 1, false)]
+    public void A_namespace_gets_half_of_the_wait_references_that_others_leave(int others, int own, bool fits)
     {
-        // The child takes one reference, and the suspension two.
+        // The group takes four references, its child two, and the suspension two.
         using var cluster = new NearLimitEngine();
         var lease = LeaseFirstJob(cluster);
         cluster.Waits.AdjustReferenceCount(PutNamespaceNamed(cluster, "other"), others);
-        cluster.Waits.AdjustReferenceCount(1, own - 3);
-        cluster.Submit(1, WaitJobs.Child(lease, "c"));
+        cluster.Waits.AdjustReferenceCount(1, own - 8);
+        cluster.Apply(FamilyCommands.Group(lease, 1));
+        cluster.Submit(1, cluster.Engine.CreateChild(lease, 0, default));
         var suspension = new Suspension([new WaitTarget(2, IsBatch: false)], Limits.DefaultSuspensionMs);
 
-        Assert.Equal(expected, cluster.Apply(new SaveState(lease, 1, default, "") { Suspension = suspension }).Code);
+        Assert.Equal(fits, SavesWithinShare(cluster, new SaveState(lease, 1, default, "") { Suspension = suspension }));
+    }
+
+    [Fact]
+    public void One_entry_releases_a_bounded_number_of_pins()
+    {
+        const int Dependents = 50;
+        using var cluster = new NearLimitEngine();
+        long[] targets = [.. cluster.Submit(Limits.MaxWaitTargets).Items.Select(static item => item.RunSeq)];
+        var dependents = cluster.Submit(Dependents, WaitJobs.After(targets)).Items;
+        JobRef[] jobs = [.. dependents.SelectMany(static each => KeyedEngine.Ids(each.RunSeq))];
+
+        cluster.Apply(new CancelJobs("default", jobs, Force: false));
+
+        Assert.Equal((Dependents * Limits.MaxWaitTargets) - Limits.MaxUnpinsPerEntry, cluster.Waits.ReferenceCount);
+    }
+
+    // Beyond its namespace's share, a job needs precedence and the reserve.
+    private static bool SavesWithinShare(NearLimitEngine cluster, SaveState save)
+    {
+        Assert.Equal(ResultCode.Done, cluster.Apply(save).Code);
+        return cluster.Engine.Capacity.GetPrecedence(1).HolderSeq == 0;
     }
 
     private static LeaseRef LeaseFirstJob(NearLimitEngine cluster)
@@ -100,7 +108,7 @@ public sealed partial class LimitTests
             cluster.SavedStates.Put(new SavedStateView(i + 2, ns));
         }
 
-        return cluster.Apply(new SaveState(lease, 1, default, "")).Code == ResultCode.Done;
+        return SavesWithinShare(cluster, new SaveState(lease, 1, default, ""));
     });
 
     private static bool Suspends(long timeoutMs, int earlierCount = 0) => InGroup(cluster =>

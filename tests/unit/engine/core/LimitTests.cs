@@ -434,7 +434,7 @@ public sealed partial class LimitTests
         var isDefault = Defaults.TryGetValue(name, out var row);
         row ??= name;
         var takes = EngineRows.GetValueOrDefault(row) ?? RequestRows.GetValueOrDefault(row)
-            ?? KeyRows.GetValueOrDefault(row) ?? WaitRows.GetValueOrDefault(row);
+            ?? KeyRows.GetValueOrDefault(row) ?? WaitRows.GetValueOrDefault(row) ?? FamilyRows.GetValueOrDefault(row);
         Assert.True(takes is not null, $"Limits.{name} has no row here.");
         Assert.True(takes(limit), $"{limit} is rejected.");
         var beyond = name.StartsWith("Min", StringComparison.Ordinal) ? limit - 1 : limit + 1;

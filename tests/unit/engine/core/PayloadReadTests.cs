@@ -38,7 +38,7 @@ public sealed class PayloadReadTests : IDisposable
         var dependent = new NewJob
         {
             Spec = new JobSpec { After = "a"u8.ToArray() },
-            Parents = new Parents([new WaitTarget(_finished, IsBatch: false)], WaitKind.WaitOnFailure),
+            Dependencies = new Dependencies([new WaitTarget(_finished, IsBatch: false)], WaitKind.WaitOnFailure),
         };
 
         Assert.Equal((ResultCode.Done, 0), Apply(new SubmitJobs("default", ["q"], [dependent])));

@@ -8,7 +8,8 @@ public sealed class PropertyTests
 {
     private static readonly string[] Namespaces = ["default", "closed"];
 
-    private readonly Dictionary<long, int> _attempts = [];
+    private readonly Dictionary<long, (int Least, int Most)> _attempts = [];
+    private Dictionary<long, int> _earlierFailures = [];
     private FencingToken _lastToken = FencingToken.None;
 
     [Theory, Seeds(8)]
@@ -50,21 +51,27 @@ public sealed class PropertyTests
     }
 
     // The attempt number grows by one, or stays the same after a release, unless the job was requeued.
+    // Progress moves attempts to the earlier failures, before or after a grant of the same entry.
     private void CheckAttempts(ModelCheckedEngine engine)
     {
-        if (engine.Commands.Any(command => command is RequeueJobs or RescheduleJobs))
+        if (engine.Commands.Any(command => command is RequeueJobs or RescheduleJobs or ChildStep))
         {
             _attempts.Clear();
         }
 
+        var before = _earlierFailures;
+        _earlierFailures = engine.State.Waits.Holders.ToDictionary(
+            static run => run.Seq, static run => run.Saved?.EarlierFailures ?? 0);
         foreach (var run in engine.Effects.GrantedLeases.SelectMany(block => block.Runs))
         {
-            if (_attempts.TryGetValue(run.Seq, out var attempt))
+            int[] counts = [.. new[] { before, _earlierFailures }.Select(
+                failures => run.Attempt + failures.GetValueOrDefault(run.Seq))];
+            if (_attempts.TryGetValue(run.Seq, out var last))
             {
-                Assert.InRange(run.Attempt, attempt, attempt + 1);
+                Assert.InRange(counts.Max(), last.Least, last.Most + 1 + counts.Max() - counts.Min());
             }
 
-            _attempts[run.Seq] = run.Attempt;
+            _attempts[run.Seq] = (counts.Min(), counts.Max());
         }
     }
 

@@ -27,6 +27,7 @@ internal sealed class CommandGenerator
     private readonly KeyCommands? _keys;
     private readonly OverrideCommands? _overrides;
     private readonly WaitCommands? _waits;
+    private readonly ChildCommands? _children;
     private readonly bool _isAboutBatches;
     private readonly bool _isAboutOrder;
     private readonly int _queues;
@@ -51,6 +52,7 @@ internal sealed class CommandGenerator
         _pace = _random.Next(3);
         _overrides = seed % 5 < 2 && !_isAboutBatches ? new OverrideCommands(new Random(seed + 1), _queues) : null;
         _waits = IsAboutWaits(seed) ? new WaitCommands(new Random(seed + 2), state) : null;
+        _children = IsAboutFamilies(seed) ? new ChildCommands(new Random(seed + 3), state) : null;
         _entriesBeforeUpgrade = seed % 5 == 1 ? 40 : 0;
     }
 
@@ -62,8 +64,11 @@ internal sealed class CommandGenerator
     /// <summary>Whether this seed replaces most ordinary submits with batch commands.</summary>
     public static bool IsAboutBatches(int seed) => seed % 3 == 2;
 
-    /// <summary>Whether this seed adds saves, suspensions, dependents and children.</summary>
-    public static bool IsAboutWaits(int seed) => seed % 7 is 2 or 3;
+    /// <summary>Whether this seed adds saves, suspensions and dependents.</summary>
+    public static bool IsAboutWaits(int seed) => seed % 7 is 2 or 3 || IsAboutFamilies(seed);
+
+    /// <summary>Whether this seed also adds groups of children, and small quotas and limits.</summary>
+    public static bool IsAboutFamilies(int seed) => seed % 7 is 4 or 5;
 
     /// <summary>
     /// Generates the first log entry: usually the normal bootstrap commands, and sometimes a command that comes before
@@ -97,7 +102,8 @@ internal sealed class CommandGenerator
         }
 
         commands = _overrides?.Vary(commands, nowMs) ?? commands;
-        return _waits?.Vary(commands) ?? commands;
+        commands = _waits?.Vary(commands) ?? commands;
+        return _children?.Vary(commands) ?? commands;
     }
 
     private Command NextVaried(long clockMs) => _keys?.Vary(NextCommand(clockMs), clockMs) ?? NextCommand(clockMs);

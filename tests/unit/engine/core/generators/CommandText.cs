@@ -21,6 +21,7 @@ internal static class CommandText
         ReleaseRuns release => $"release of session {release.Session}: {Join(release.Runs)}",
         SaveState save => $"save {save.Number} of {save.Lease}"
             + (save.Suspension is { } wait ? $", suspend for {Join(wait.Targets)} up to {wait.TimeoutMs} ms" : ""),
+        ChildStep step => $"step {step.Step} of group {step.Group}, {step.Stage}: {Join(step.Runs)}",
         RequeueJobs { StartsOver: true } again => $"start over: {Join(again.Jobs.Select(job => Text(job.Id)))}",
         RequeueJobs requeue => $"requeue: {Join(requeue.Jobs.Select(job => Text(job.Id)))}",
         RescheduleJobs change => $"due at {change.DueMs}: {Join(change.Jobs.Select(job => Text(job.Id)))}",
@@ -41,8 +42,8 @@ internal static class CommandText
         + (job.Spec.Unique is { } unique ? $", unique '{Text(unique.Key)}' {unique.Scope} {unique.OnConflict}" : "")
         + (job.Spec.Unique is { } rule ? $", version {rule.Version} of {rule.Owner}" : "")
         + (job.Spec.OnSuccess.IsEmpty ? "" : ", on success") + (job.Spec.OnDead.IsEmpty ? "" : ", on dead")
-        + (job.Parents is { } parents ? $", after {Join(parents.Targets)} {parents.Kind}" : "")
-        + (job.ChildOf is { } lease ? $", child of {lease}" : "")
+        + (job.Dependencies is { } dependencies ? $", after {Join(dependencies.Targets)} {dependencies.Kind}" : "")
+        + (job.Child is { } child ? $", {child}" : "")
         + (job.SourceFollowUp is { } followed ? $", {followed}" : "")
         + (job.TriggeredScheduleName.IsEmpty ? "" : $", of schedule '{Text(job.TriggeredScheduleName)}'");
 

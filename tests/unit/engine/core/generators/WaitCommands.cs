@@ -5,8 +5,8 @@ using Sched.Tests.Model;
 namespace Sched.Tests.Engine;
 
 /// <summary>
-/// Generates saves and suspensions, and turns other generated jobs into dependents and children. Waits have few
-/// targets, so that each log entry can settle all of them.
+/// Generates saves and suspensions, and turns other generated jobs into dependents. Waits have few targets,
+/// so that each log entry can settle all of them.
 /// </summary>
 internal sealed class WaitCommands(Random random, ModelState state)
 {
@@ -39,27 +39,12 @@ internal sealed class WaitCommands(Random random, ModelState state)
         _ => command,
     };
 
-    private NewJob VaryJob(NewJob job)
-    {
-        if (job.SourceFollowUp is not null || !job.TriggeredScheduleName.IsEmpty)
+    private NewJob VaryJob(NewJob job) =>
+        job.SourceFollowUp is not null || !job.TriggeredScheduleName.IsEmpty || random.Next(4) > 0 ? job : job with
         {
-            return job;
-        }
-
-        if (random.Next(4) == 0)
-        {
-            job = job with
-            {
-                Spec = job.Spec with { After = "after"u8.ToArray() },
-                Parents = new Parents(Targets(), (WaitKind)random.Next(1, 4)),
-            };
-        }
-
-        return job.BatchName.IsEmpty && random.Next(8) == 0 && Lease() is { } lease
-            && job.Spec.Unique?.OnConflict != UniqueConflict.ReturnExisting
-            ? job with { Id = Encoding.UTF8.GetBytes($"child-{lease.Seq}-{random.Next(3)}"), ChildOf = lease }
-            : job;
-    }
+            Spec = job.Spec with { After = "after"u8.ToArray() },
+            Dependencies = new Dependencies(Targets(), (WaitKind)random.Next(1, 4)),
+        };
 
     private Command? Next() => random.Next(10) switch
     {

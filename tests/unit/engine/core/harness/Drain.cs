@@ -88,9 +88,14 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
 
     private void Serve(List<uint> sessions)
     {
+        if (engine.State.Groups.FindAll(static group => group.NeedsSteps) is [_, ..] groups)
+        {
+            Step(ClockMs, [.. groups.Select(static group => ChildCommands.Step(group, Limits.MaxChildrenPerStep))]);
+        }
+
         var blocking = engine.State.Queues.SelectMany(static queue => queue.Order.Blocking);
         var stuck = engine.State.Waits.Unended.Where(IsStuck).Select(static wait => wait.Run);
-        foreach (var run in blocking.Concat(stuck).ToList())
+        foreach (var run in blocking.Concat(stuck).Concat(ListObstaclesOfFamilies()).ToList())
         {
             JobRef[] job = [new(System.Text.Encoding.UTF8.GetBytes(run.Id))];
             Step(ClockMs, new CancelJobs(run.Queue.Namespace, job, false));
@@ -114,11 +119,35 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
         }
     }
 
-    // Nothing here requeues a failed parent, closes a batch or submits its follow-ups. All other waits must end.
+    // Nothing here requeues a failed dependency, closes a batch or submits its follow-ups. All other waits must end.
     private bool IsStuck(ModelWait wait) => wait.Kind != WaitKind.Suspension
         && ((wait.Kind == WaitKind.WaitOnFailure && wait.HasFailedTarget) || engine.State.Batches.Exists(batch =>
             batch.Status == TargetStatus.Pending && wait.Targets.Contains(batch.AsTarget)
             && !batch.Members.Any(static run => run.IsLive)));
+
+    // What an operator must cancel: a parent whose children lead back to it, because only the server rejects such a
+    // cycle, and dead jobs that keep the capacity for which other jobs wait.
+    private IEnumerable<ModelRun> ListObstaclesOfFamilies()
+    {
+        var isBlocked = engine.Engine.DueRunQueries.NextDueMs == long.MaxValue
+            && engine.State.Claims.Values.Any(static claim => claim.IsWaiting);
+        return engine.State.Waits.Holders.Where(run => run.IsLive
+            ? run.Saved?.AwaitedGroup is not null && WaitsFor(run, run, [])
+            : isBlocked && engine.State.Exists(run));
+    }
+
+    private bool WaitsFor(ModelRun run, ModelRun target, HashSet<ModelRun> visited) =>
+        ListPrerequisites(run).Any(next => next.IsLive
+            && (next == target || (visited.Add(next) && WaitsFor(next, target, visited))));
+
+    private IEnumerable<ModelRun> ListPrerequisites(ModelRun run)
+    {
+        var targets = run.IsWaitingForDependencies ? run.Dependencies!.Targets : [];
+        return (run.Saved?.AwaitedGroup?.Children ?? []).Concat(engine.State.Runs.Values.Where(other => other != run
+            && (targets.Any(target => target == other.AsTarget || target == other.Batch?.AsTarget)
+                || (other.Queue == run.Queue && other.Key == run.Key && other.Queue.Order.HasStarted(other)))))
+            .Concat(engine.State.Keys.AwaitedBy(run) is { } holder ? [holder] : []);
+    }
 
     private static AckRuns AckAll(LeaseBlock block)
     {

@@ -30,7 +30,7 @@ internal sealed class KeyedEngine : IDisposable
         StartSession();
     }
 
-    public JobEngine Engine { get; }
+    public JobEngine Engine { get; private set; }
 
     public Effects Effects { get; } = new();
 
@@ -69,6 +69,30 @@ internal sealed class KeyedEngine : IDisposable
         }
 
         return results[0];
+    }
+
+    /// <summary>Refers to a job by the ID in its record.</summary>
+    public JobRef[] ReadIds(long seq)
+    {
+        var jobs = new JobRecord[1];
+        _store.ReadJobs([seq], jobs);
+        return jobs[0].Id.IsEmpty ? Ids(seq) : [new JobRef(jobs[0].Id)];
+    }
+
+    public OutcomeRecord ReadOutcome(long seq)
+    {
+        var outcomes = new OutcomeRecord[1];
+        _store.ReadOutcomes([seq], outcomes);
+        return outcomes[0];
+    }
+
+    /// <summary>Deletes the records that the engine no longer needs, and restores the engine from a snapshot.</summary>
+    public void Restart()
+    {
+        _store.Forget(Engine);
+        var snapshot = SnapshotBytes.Of(Engine);
+        Engine.Dispose();
+        Engine = snapshot.Restore(_store);
     }
 
     public void RaiseFeatureLevel() => _featureLevel = FeatureLevels.Version1;

@@ -113,6 +113,7 @@ internal sealed class ModelCheckedEngine : IDisposable
     {
         new ViewChecks(Engine, State).Check();
         new WaitChecks(Engine, State).Check();
+        new FamilyChecks(Engine, State).Check();
         new HistoryChecks(Engine, State, _store).Check();
         new StatsChecks(Engine, State, _store).Check();
         new DayChecks(Engine, State, _store).Check();

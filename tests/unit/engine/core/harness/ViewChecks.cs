@@ -114,7 +114,8 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && live.LastAttemptToken == run.History.LastOrDefault().Token
             && live.QueueNumber == (run.Queue.Number ?? live.QueueNumber)
             && (run.State != RunState.Scheduled
-                || run is { IsPaused: true, IsWaitingForParents: true }
+                || run is { IsPaused: true, IsWaitingForDependencies: true }
+                || (run.IsPaused && live.FamilyWait != FamilyWait.None && live.DueMs == run.FirstDueMs)
                 || (live.BlockedByRunSeq > 0
                     ? state.Keys.AwaitedBy(run)?.Seq == live.BlockedByRunSeq
                     : live.DueMs == run.WaitsUntilMs));

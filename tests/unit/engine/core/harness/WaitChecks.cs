@@ -10,7 +10,7 @@ internal sealed class WaitChecks(JobEngine engine, ModelState state)
     {
         foreach (var run in state.Runs.Values)
         {
-            CheckWait(run, engine.Waits.FindParents(run.Seq), run.Parents);
+            CheckWait(run, engine.Waits.FindDependencies(run.Seq), run.Dependencies);
             CheckWait(run, engine.Waits.FindSuspension(run.Seq), run.Suspension);
             CheckSavedState(run, engine.SavedStates.Find(run.Seq));
             if (engine.Waits.IsPinned(run.Seq) != state.Waits.IsPinned(run))
@@ -49,7 +49,9 @@ internal sealed class WaitChecks(JobEngine engine, ModelState state)
                 && view.State.Span.SequenceEqual((saved.LastSave?.State ?? default).Span)
                 && view.Step == (saved.LastSave?.Step ?? "")
                 && view.SuspensionCount == saved.Suspensions
-                && (view.ChildCount, view.Generation) == (saved.Children.Count, saved.Generation);
+                && (view.EarlierFailureCount, view.Generation) == (saved.EarlierFailures, saved.Generation)
+                && view.GroupCount == saved.Groups.Count
+                && view.ChildCount == saved.Groups.Sum(static group => group.Request.Count);
         if (!isAsKnown)
         {
             throw new ModelMismatchException($"The saved state of {run} is {view}, not {run.Saved?.LastSave}.");

@@ -62,16 +62,14 @@ public sealed class SaveHandlerTests : IDisposable
     }
 
     [Fact]
-    public void Only_the_first_save_needs_quota_and_success_returns_it()
+    public void The_first_save_counts_toward_a_full_quota_and_success_returns_it()
     {
         var lease = Start();
         var neededBytes = UsedBytes + Limits.MaxSavedStateBytes;
 
-        SetByteQuota(neededBytes - 1);
-        Assert.Equal(ResultCode.PayloadQuota, _cluster.SaveText(lease).Code);
-        SetByteQuota(neededBytes);
-        Assert.Equal(ResultCode.Done, _cluster.SaveText(lease).Code);
         SetByteQuota(1);
+        Assert.Equal(ResultCode.Done, _cluster.SaveText(lease).Code);
+        Assert.Equal(neededBytes, UsedBytes);
         Assert.Equal(ResultCode.Done, _cluster.SaveText(lease, 2, "longer").Code);
         Assert.Equal(neededBytes, UsedBytes);
 
@@ -160,14 +158,14 @@ public sealed class SaveHandlerTests : IDisposable
     public void A_requeue_keeps_the_state_and_child_IDs_unless_it_starts_over(AckType failure, bool startsOver)
     {
         var lease = Start();
-        var (childId, usedBytes) = (_cluster.Engine.SavedStates.CreateChildId(1, "c"u8), UsedBytes);
+        var (childId, usedBytes) = (_cluster.Engine.Families.CreateChildId(1, "g", 0), UsedBytes);
         _cluster.SaveText(lease);
         _cluster.AckLease(lease, failure);
 
         _cluster.Apply(new RequeueJobs(Namespace, Ids(1), AllowDuplicateRun: false) { StartsOver = startsOver });
 
         Assert.Equal(startsOver ? null : "s", _cluster.FindSavedText(1));
-        Assert.Equal(!startsOver, childId.SequenceEqual(_cluster.Engine.SavedStates.CreateChildId(1, "c"u8)));
+        Assert.Equal(!startsOver, childId.SequenceEqual(_cluster.Engine.Families.CreateChildId(1, "g", 0)));
         Assert.Equal(usedBytes + (startsOver ? 0 : Limits.MaxSavedStateBytes), UsedBytes);
         Assert.Equal(startsOver ? 1 : 0, _cluster.LeaseSeqs().Length);
     }

@@ -25,13 +25,13 @@ public sealed class SuspendedRunTests : IDisposable
     public void The_job_starts_again_after_its_target_finishes_but_not_within_a_second(
         AckType ack, TargetStatus status, bool finishesFirst)
     {
-        var (parent, target) = StartBoth();
+        var (waiter, target) = StartBoth();
         if (finishesFirst)
         {
             _cluster.AckLease(target, ack);
         }
 
-        Assert.Equal(ResultCode.Done, Suspend(parent, Second).Code);
+        Assert.Equal(ResultCode.Done, Suspend(waiter, Second).Code);
         _cluster.AckLease(target, ack);
 
         _cluster.Advance(Limits.MinSuspensionMs - 1);
@@ -46,7 +46,7 @@ public sealed class SuspendedRunTests : IDisposable
     [Fact]
     public void The_job_starts_again_at_its_timeout()
     {
-        Suspend(StartBoth().Parent, Second);
+        Suspend(StartBoth().Waiter, Second);
 
         _cluster.Advance(TimeoutMs - 1);
         Assert.Equal(RunState.Scheduled, Run.State);
@@ -70,22 +70,22 @@ public sealed class SuspendedRunTests : IDisposable
     [Fact]
     public void The_lease_is_revoked_but_a_repeated_suspension_is_a_duplicate()
     {
-        var (parent, _) = StartBoth();
-        Suspend(parent, Second);
+        var (waiter, _) = StartBoth();
+        Suspend(waiter, Second);
 
-        Assert.Equal(ResultCode.Duplicate, Suspend(parent, Second).Code);
-        Assert.Equal(ResultCode.LeaseLost, _cluster.SaveText(parent, 2).Code);
-        Assert.Equal(ResultCode.LeaseLost, _cluster.AckLease(parent, AckType.Success).Code);
+        Assert.Equal(ResultCode.Duplicate, Suspend(waiter, Second).Code);
+        Assert.Equal(ResultCode.LeaseLost, _cluster.SaveText(waiter, 2).Code);
+        Assert.Equal(ResultCode.LeaseLost, _cluster.AckLease(waiter, AckType.Success).Code);
         Assert.Equal(1, _cluster.Engine.SavedStates.Find(1)!.SuspensionCount);
     }
 
     [Fact]
     public void A_suspension_with_a_used_number_is_rejected()
     {
-        var (parent, _) = StartBoth();
-        _cluster.SaveText(parent);
+        var (waiter, _) = StartBoth();
+        _cluster.SaveText(waiter);
 
-        Assert.Equal(ResultCode.InvalidState, Suspend(parent, Second).Code);
+        Assert.Equal(ResultCode.InvalidState, Suspend(waiter, Second).Code);
         Assert.Equal(RunState.Leased, Run.State);
     }
 
@@ -132,10 +132,10 @@ public sealed class SuspendedRunTests : IDisposable
     [Fact]
     public void A_cancelling_job_is_cancelled_instead()
     {
-        var (parent, _) = StartBoth();
+        var (waiter, _) = StartBoth();
         _cluster.Apply(new CancelJobs(Namespace, Ids(1), Force: false));
 
-        var result = Suspend(parent, Second);
+        var result = Suspend(waiter, Second);
 
         Assert.Equal((ResultCode.Done, 1L), (result.Code, result.ReturnValue));
         AssertFinishedWithoutRemains();
@@ -160,7 +160,7 @@ public sealed class SuspendedRunTests : IDisposable
     [Fact]
     public void A_requeue_leaves_a_suspended_job_unchanged_even_after_a_failed_attempt()
     {
-        _cluster.AckLease(StartBoth().Parent, AckType.Retry);
+        _cluster.AckLease(StartBoth().Waiter, AckType.Retry);
         _cluster.Advance(Run.DueMs - _cluster.ClockMs);
         Suspend(_cluster.LeaseResumable()[0], Second);
 
@@ -198,7 +198,7 @@ public sealed class SuspendedRunTests : IDisposable
     private Result Suspend(LeaseRef lease, WaitTarget target) =>
         _cluster.Apply(CreateSuspension(lease, target, TimeoutMs));
 
-    private (LeaseRef Parent, LeaseRef Target) StartBoth()
+    private (LeaseRef Waiter, LeaseRef Target) StartBoth()
     {
         _cluster.Submit("", "");
         var leases = _cluster.LeaseResumable(2);

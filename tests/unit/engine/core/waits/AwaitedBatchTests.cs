@@ -25,7 +25,7 @@ public sealed class AwaitedBatchTests : IDisposable
 
         _cluster.Ack(AckType.Success, member);
         Assert.Equal(RunState.Ready, _cluster.GetLiveState(3));
-        Assert.Equal(TargetStatus.Cancelled, _cluster.Engine.Waits.FindParents(3)!.Targets[0].Status);
+        Assert.Equal(TargetStatus.Cancelled, _cluster.Engine.Waits.FindDependencies(3)!.Targets[0].Status);
     }
 
     [Theory]
@@ -71,7 +71,7 @@ public sealed class AwaitedBatchTests : IDisposable
         _cluster.Apply(new OpenBatch(Namespace, new NewJob { Id = name }));
         _cluster.Submit(Job("") with { BatchName = name });
         _cluster.Apply(new CloseBatch(Namespace, "b"));
-        _cluster.Submit(dependent with { Parents = dependent.Parents! with { Kind = kind } });
+        _cluster.Submit(dependent with { Dependencies = dependent.Dependencies! with { Kind = kind } });
         return Assert.Single(_cluster.Lease(9));
     }
 }

@@ -5,7 +5,7 @@ using static Sched.Tests.Engine.WaitJobs;
 
 namespace Sched.Tests.Engine;
 
-/// <summary>Jobs that wait for their parents.</summary>
+/// <summary>Jobs that wait for their dependencies.</summary>
 public sealed class DependentRunTests : IDisposable
 {
     private readonly KeyedEngine _cluster = new();
@@ -31,13 +31,13 @@ public sealed class DependentRunTests : IDisposable
     }
 
     [Fact]
-    public void A_parent_that_succeeds_in_a_plain_block_releases_its_dependent()
+    public void A_dependency_that_succeeds_in_a_plain_block_releases_its_dependent()
     {
         _cluster.Submit(Job(""), After(1));
-        var parent = Assert.Single(_cluster.Lease(9));
+        var dependency = Assert.Single(_cluster.Lease(9));
         byte[] bitmap = [1];
 
-        _cluster.Apply(new AckRuns(1, parent.Token, 1, bitmap, []));
+        _cluster.Apply(new AckRuns(1, dependency.Token, 1, bitmap, []));
 
         Assert.Equal([2], _cluster.LeaseSeqs());
     }
@@ -49,7 +49,7 @@ public sealed class DependentRunTests : IDisposable
     [InlineData(WaitKind.CancelOnFailure, AckType.Success, RunState.Ready)]
     [InlineData(WaitKind.RunOnFailure, AckType.Fail, RunState.Ready)]
     [InlineData(WaitKind.RunOnFailure, AckType.Cancel, RunState.Ready)]
-    public void The_kind_decides_whether_the_parent_finishes_before_or_after_the_submission(
+    public void The_kind_decides_whether_the_dependency_finishes_before_or_after_the_submission(
         WaitKind kind, AckType ack, RunState expected)
     {
         _cluster.Submit(Job(""), After(kind, 1));
@@ -60,7 +60,7 @@ public sealed class DependentRunTests : IDisposable
     }
 
     [Fact]
-    public void A_blocked_dependent_is_released_after_a_requeue_of_its_parent()
+    public void A_blocked_dependent_is_released_after_a_requeue_of_its_dependency()
     {
         _cluster.Submit(Job(""), After(1));
         _cluster.Ack(AckType.Fail, _cluster.Lease(1));
@@ -74,7 +74,7 @@ public sealed class DependentRunTests : IDisposable
     }
 
     [Fact]
-    public void A_blocked_dependent_is_cancelled_when_the_retention_of_its_parent_ends()
+    public void A_blocked_dependent_is_cancelled_when_the_retention_of_its_dependency_ends()
     {
         _cluster.Submit(Job(""), After(1));
         _cluster.Ack(AckType.Fail, _cluster.Lease(1));
@@ -133,23 +133,23 @@ public sealed class DependentRunTests : IDisposable
     }
 
     [Fact]
-    public void A_pin_keeps_the_ID_of_a_parent_until_its_dependents_cannot_run_again()
+    public void A_pin_keeps_the_ID_of_a_dependency_until_its_dependents_cannot_run_again()
     {
-        var parent = Job("") with { Id = "p"u8.ToArray() };
-        _cluster.Submit(parent, After(1));
+        var dependency = Job("") with { Id = "p"u8.ToArray() };
+        _cluster.Submit(dependency, After(1));
         _cluster.Ack(AckType.Success, _cluster.Lease(1));
         _cluster.Advance(Limits.DefaultSuccessRetentionHours * RetentionPolicy.HourMs);
 
-        Assert.Equal(ResultCode.Duplicate, _cluster.SubmitOne(parent).Code);
+        Assert.Equal(ResultCode.Duplicate, _cluster.SubmitOne(dependency).Code);
         Assert.Equal(RunState.Ready, _cluster.SubmitOne(After(1)).State);
         Assert.Equal(2 + (2 * Limits.QuotaBytesPerWaitTarget) + Limits.MaxResultBytes, _cluster.GetUsedBytes());
 
         _cluster.Apply(new CancelJobs(Namespace, [.. Ids(2), .. Ids(3)], Force: false));
-        Assert.Equal(ResultCode.Done, _cluster.SubmitOne(parent).Code);
+        Assert.Equal(ResultCode.Done, _cluster.SubmitOne(dependency).Code);
     }
 
     [Fact]
-    public void A_repeated_submission_is_a_duplicate_even_if_its_parent_is_unknown()
+    public void A_repeated_submission_is_a_duplicate_even_if_its_dependency_is_unknown()
     {
         _cluster.Submit(Job(""), After(1) with { Id = "d"u8.ToArray() });
 
@@ -178,14 +178,13 @@ public sealed class DependentRunTests : IDisposable
     }
 
     [Fact]
-    public void Neither_a_dependent_nor_a_child_can_take_the_unique_key_of_its_parent()
+    public void A_dependent_cannot_take_the_unique_key_of_its_dependency()
     {
         _cluster.Submit(Unique(Job("")));
         Assert.Equal(ResultCode.WaitCycle, _cluster.SubmitOne(Unique(After(1))).Code);
 
-        var lease = Assert.Single(_cluster.LeaseResumable());
+        Assert.Single(_cluster.LeaseResumable());
         Assert.Equal(ResultCode.WaitCycle, _cluster.SubmitOne(Unique(After(1))).Code);
-        Assert.Equal(ResultCode.WaitCycle, _cluster.SubmitOne(Unique(Child(lease, "c"))).Code);
 
         static NewJob Unique(NewJob job) => job with
         {
@@ -194,7 +193,7 @@ public sealed class DependentRunTests : IDisposable
     }
 
     [Fact]
-    public void A_dependent_cannot_replace_its_grandparent()
+    public void A_dependent_cannot_replace_an_indirect_dependency()
     {
         var rule = new UniqueRule(new byte[1], UniqueScope.WhileActive, UniqueConflict.Replace);
         var unique = Job("") with { Spec = Job("").Spec with { Unique = rule } };
@@ -210,13 +209,13 @@ public sealed class DependentRunTests : IDisposable
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public void A_dependent_cannot_take_the_key_of_a_grandparent_that_is_leased_or_in_a_batch(
+    public void A_dependent_cannot_take_the_key_of_an_indirect_dependency_that_is_leased_or_in_a_batch(
         bool isLeased, bool isInBatch)
     {
         var rule = new UniqueRule(new byte[1], UniqueScope.WhileActive, UniqueConflict.Latest);
-        var (name, grandparent) = ("b"u8.ToArray(), Job("") with { Spec = Job("").Spec with { Unique = rule } });
+        var (name, first) = ("b"u8.ToArray(), Job("") with { Spec = Job("").Spec with { Unique = rule } });
         _cluster.Apply(new OpenBatch(Namespace, new NewJob { Id = name }));
-        _cluster.Submit(isInBatch ? grandparent with { BatchName = name } : grandparent);
+        _cluster.Submit(isInBatch ? first with { BatchName = name } : first);
         _cluster.Apply(new CloseBatch(Namespace, "b"));
         _cluster.Submit(isInBatch ? AfterBatch(1) : After(2));
         if (isLeased)
@@ -248,10 +247,10 @@ public sealed class DependentRunTests : IDisposable
         _cluster.SetQueue(ordering: KeyOrdering.Block);
         var dependent = After(1) with { Spec = After(1).Spec with { Key = "k"u8.ToArray() } };
         _cluster.Submit(Job(""), dependent, Job("k") with { DueMs = 1_000 });
-        var parent = _cluster.Lease(1);
+        var dependency = _cluster.Lease(1);
         _cluster.ClockMs += 2_000;
 
-        _cluster.Ack(AckType.Success, parent);
+        _cluster.Ack(AckType.Success, dependency);
         _cluster.Advance(0);
 
         foreach (var expected in new long[] { 3, 2 })
@@ -286,35 +285,18 @@ public sealed class DependentRunTests : IDisposable
         Assert.Equal(ResultCode.Done, _cluster.Apply(new DeleteJobs(Namespace, Ids(1))).Items[0].Code);
 
         _cluster.Submit(After(WaitKind.RunOnFailure, 1));
-        Assert.Equal(TargetStatus.Succeeded, _cluster.Engine.Waits.FindParents(2)!.Targets[0].Status);
-        Assert.Equal(TargetStatus.Deleted, _cluster.Engine.Waits.FindParents(3)!.Targets[0].Status);
+        Assert.Equal(TargetStatus.Succeeded, _cluster.Engine.Waits.FindDependencies(2)!.Targets[0].Status);
+        Assert.Equal(TargetStatus.Deleted, _cluster.Engine.Waits.FindDependencies(3)!.Targets[0].Status);
     }
 
     [Fact]
-    public void A_child_needs_a_live_lease_and_its_first_content_wins()
-    {
-        _cluster.Submit("");
-        var lease = Assert.Single(_cluster.LeaseResumable());
-        _cluster.Submit(Child(lease, "c"));
-        Assert.Equal(ResultCode.Duplicate, _cluster.SubmitOne(Child(lease, "c") with { ContentHash = 7 }).Code);
-
-        _cluster.AckLease(lease, AckType.Success);
-        Assert.Equal(ResultCode.LeaseLost, _cluster.SubmitOne(Child(lease, "d")).Code);
-        Assert.False(_cluster.Engine.Waits.IsPinned(2));
-    }
-
-    [Fact]
-    public void Inconsistent_parents_are_out_of_bounds()
+    public void Inconsistent_dependencies_are_out_of_bounds()
     {
         _cluster.Submit("");
         NewJob[] jobs =
         [
-            After(1) with { Parents = null }, After(1) with { Spec = default }, After(), After(WaitKind.Suspension, 1),
-            Child(new LeaseRef(1, 1, default), ""),
-            Child(new LeaseRef(1, 1, default), "c") with
-            {
-                Spec = new() { Unique = new(new byte[1], UniqueScope.WhileActive, UniqueConflict.ReturnExisting) },
-            },
+            After(1) with { Dependencies = null }, After(1) with { Spec = default }, After(),
+            After(WaitKind.Suspension, 1),
         ];
 
         Assert.All(jobs, job => Assert.Equal(ResultCode.OutOfBounds, _cluster.SubmitOne(job).Code));

@@ -7,7 +7,7 @@ namespace Sched.Tests.Engine;
 /// <summary>The updates of waits that one log entry cannot apply are bounded, and delay only their namespace.</summary>
 public sealed class WaitBacklogTests : IDisposable
 {
-    private const long Parent = 1;
+    private const long Dependency = 1;
     private const int Updates = Limits.MaxWaitUpdatesPerEntry;
 
     private readonly KeyedEngine _cluster = new();
@@ -25,7 +25,7 @@ public sealed class WaitBacklogTests : IDisposable
 
         for (var round = 0; round < 8; round++)
         {
-            FailAndRequeueParent();
+            FailAndRequeueDependency();
             Assert.InRange(Waits.EventCount, 1, 3);
         }
 
@@ -39,8 +39,8 @@ public sealed class WaitBacklogTests : IDisposable
         AddDependents(6 * Updates);
 
         // The first failure and the next five entries all work on the same pass.
-        FailAndRequeueParent();
-        FailAndRequeueParent();
+        FailAndRequeueDependency();
+        FailAndRequeueDependency();
         _cluster.Apply(new NewTerm());
 
         Assert.Equal(6 * Updates, Assert.Single(Waits.ListBlocked()).Count);
@@ -50,11 +50,11 @@ public sealed class WaitBacklogTests : IDisposable
     public void A_failure_that_was_merged_still_cancels_the_dependents_that_it_found()
     {
         AddDependents(8 * Updates);
-        FailAndRequeueParent();
-        FailAndRequeueParent();
-        var before = _cluster.SubmitOne(After(WaitKind.CancelOnFailure, Parent)).RunSeq;
-        FailAndRequeueParent();
-        var after = _cluster.SubmitOne(After(WaitKind.CancelOnFailure, Parent)).RunSeq;
+        FailAndRequeueDependency();
+        FailAndRequeueDependency();
+        var before = _cluster.SubmitOne(After(WaitKind.CancelOnFailure, Dependency)).RunSeq;
+        FailAndRequeueDependency();
+        var after = _cluster.SubmitOne(After(WaitKind.CancelOnFailure, Dependency)).RunSeq;
         Assert.Equal(RunState.Scheduled, _cluster.GetLiveState(before));
 
         Drain();
@@ -67,27 +67,27 @@ public sealed class WaitBacklogTests : IDisposable
     public void A_backlog_does_not_delay_another_namespace()
     {
         _cluster.Apply(new PutNamespace("other", CreateQueues: true));
-        var parent = _cluster.Apply(new SubmitJobs("other", ["q"], [KeyedEngine.Job("")])).Items[0].RunSeq;
-        var dependent = _cluster.Apply(new SubmitJobs("other", ["q"], [After(parent)])).Items[0].RunSeq;
+        var dependency = _cluster.Apply(new SubmitJobs("other", ["q"], [KeyedEngine.Job("")])).Items[0].RunSeq;
+        var dependent = _cluster.Apply(new SubmitJobs("other", ["q"], [After(dependency)])).Items[0].RunSeq;
         AddDependents(3 * Updates);
         _cluster.Ack(AckType.Fail, _cluster.Lease(1));
 
-        _cluster.Apply(new CancelJobs("other", KeyedEngine.Ids(parent), Force: false));
+        _cluster.Apply(new CancelJobs("other", KeyedEngine.Ids(dependency), Force: false));
 
         Assert.Equal(RunState.None, _cluster.GetLiveState(dependent));
         Assert.True(Waits.HasEvents);
     }
 
-    private void AddDependents(int count) => _cluster.Submit([.. Enumerable.Repeat(After(Parent), count)]);
+    private void AddDependents(int count) => _cluster.Submit([.. Enumerable.Repeat(After(Dependency), count)]);
 
-    private void FailAndRequeueParent()
+    private void FailAndRequeueDependency()
     {
         _cluster.Ack(AckType.Fail, Assert.Single(_cluster.Lease(1)));
-        RequeueParent();
+        RequeueDependency();
     }
 
-    private void RequeueParent() =>
-        _cluster.Apply(new RequeueJobs(KeyedEngine.Namespace, KeyedEngine.Ids(Parent), AllowDuplicateRun: false));
+    private void RequeueDependency() =>
+        _cluster.Apply(new RequeueJobs(KeyedEngine.Namespace, KeyedEngine.Ids(Dependency), AllowDuplicateRun: false));
 
     private void Drain()
     {

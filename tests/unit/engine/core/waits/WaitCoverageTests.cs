@@ -21,7 +21,6 @@ public sealed class WaitCoverageTests
         BatchAwaited,
         Woken,
         TimedOut,
-        ChildAccepted,
         CycleRejected,
         StaleSaveRejected,
         JobOfBlockSaved,
@@ -66,7 +65,6 @@ public sealed class WaitCoverageTests
 
         foreach (var run in engine.State.Waits.Holders)
         {
-            Note(Situation.ChildAccepted, run.Saved?.Children.Count > 0);
             Note(Situation.JobOfBlockSaved, run.HasSavedState && _blockJobs.Contains(run.Seq));
             Note(Situation.StartedOver, run.Saved?.Generation > 0);
         }

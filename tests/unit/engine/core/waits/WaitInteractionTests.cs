@@ -26,7 +26,7 @@ public sealed class WaitInteractionTests : IDisposable
     private static readonly NewJob DependentJob = KeyedEngine.Job("") with
     {
         Spec = WithFollowUps with { After = "after"u8.ToArray() },
-        Parents = new Parents(Targets, WaitKind.WaitOnFailure),
+        Dependencies = new Dependencies(Targets, WaitKind.WaitOnFailure),
     };
 
     private readonly KeyedEngine _cluster = new();
@@ -105,7 +105,7 @@ public sealed class WaitInteractionTests : IDisposable
     }
 
     [Fact]
-    public void A_wait_needs_quota_for_the_result_of_its_target()
+    public void The_result_of_a_target_counts_toward_the_quota_which_rejects_only_a_dependent()
     {
         Assert.Equal(ResultCode.Done, _cluster.SaveText(_suspension.Lease).Code);
         _cluster.Apply(new PutNamespace(KeyedEngine.Namespace, null)
@@ -117,8 +117,9 @@ public sealed class WaitInteractionTests : IDisposable
             new SubmitJobs(KeyedEngine.Namespace, ["q"], [DependentJob, KeyedEngine.Job("")]));
 
         Assert.Equal([ResultCode.PayloadQuota, ResultCode.Done], submitted.Items.Select(static item => item.Code));
-        Assert.Equal(ResultCode.PayloadQuota, _cluster.Apply(_suspension with { Number = 2 }).Code);
-        Assert.Equal("s", _cluster.FindSavedText(Suspended));
+        var usedBytes = _cluster.GetUsedBytes();
+        Assert.Equal(ResultCode.Done, _cluster.Apply(_suspension with { Number = 2 }).Code);
+        Assert.Equal(usedBytes + Limits.QuotaBytesPerWaitTarget + Limits.MaxResultBytes, _cluster.GetUsedBytes());
     }
 
     [Fact]

@@ -1,21 +1,17 @@
-using System.Text;
 using Sched.Engine;
 
 namespace Sched.Tests.Engine;
 
-/// <summary>Creates dependents and children, and inspects their effects.</summary>
+/// <summary>Creates dependents, and inspects their effects.</summary>
 internal static class WaitJobs
 {
-    public static NewJob After(params long[] parents) => After(WaitKind.WaitOnFailure, parents);
+    public static NewJob After(params long[] dependencies) => After(WaitKind.WaitOnFailure, dependencies);
 
-    public static NewJob After(WaitKind kind, params long[] parents) =>
-        Dependent(kind, Array.ConvertAll(parents, static seq => new WaitTarget(seq, IsBatch: false)));
+    public static NewJob After(WaitKind kind, params long[] dependencies) =>
+        Dependent(kind, Array.ConvertAll(dependencies, static seq => new WaitTarget(seq, IsBatch: false)));
 
     public static NewJob AfterBatch(long number) =>
         Dependent(WaitKind.WaitOnFailure, [new WaitTarget(number, IsBatch: true)]);
-
-    public static NewJob Child(LeaseRef parent, string id) =>
-        KeyedEngine.Job("") with { Id = Encoding.UTF8.GetBytes(id), ChildOf = parent };
 
     public static ItemResult SubmitOne(this KeyedEngine cluster, NewJob job) =>
         cluster.Apply(new SubmitJobs(KeyedEngine.Namespace, ["q"], [job])).Items[0];
@@ -30,6 +26,6 @@ internal static class WaitJobs
     private static NewJob Dependent(WaitKind kind, WaitTarget[] targets)
     {
         var job = KeyedEngine.Job("");
-        return job with { Spec = job.Spec with { After = new byte[1] }, Parents = new Parents(targets, kind) };
+        return job with { Spec = job.Spec with { After = new byte[1] }, Dependencies = new(targets, kind) };
     }
 }
