@@ -486,8 +486,9 @@ internal static class ApiErrors
         _ => FromRareResultCode(code, what),
     };
 
-    private static ApiError FromRareResultCode(ResultCode code, string what) => code switch
+    private static ApiError? FromRareResultCode(ResultCode code, string what) => code switch
     {
+        ResultCode.ChildrenMissing or ResultCode.Suspended or ResultCode.WaitsForCapacity => null,
         ResultCode.CalendarInUse => new(StatusCode.FailedPrecondition, ErrorReason.CalendarInUse,
             $"Schedules use calendar '{what}'. Change or delete them first; 'schedctl calendar get' lists them.",
             ("calendar", what)),

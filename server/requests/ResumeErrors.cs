@@ -4,12 +4,12 @@ using Sched.V1;
 
 namespace Sched.Server.Requests;
 
-/// <summary>The errors of saves, suspensions and dependents.</summary>
+/// <summary>The errors of saves, suspensions, dependents and groups of children.</summary>
 internal static class ResumeErrors
 {
     /// <summary>Returns null for a code of another feature.</summary>
     /// <param name="code">The engine's result code.</param>
-    /// <param name="what">The ID or name of the target, if the code is about a target.</param>
+    /// <param name="what">The ID or name of the target or group that the code is about.</param>
     public static ApiError? FromResultCode(ResultCode code, string what) => code switch
     {
         ResultCode.TargetNotFound => new(
@@ -32,6 +32,9 @@ internal static class ResumeErrors
             "suspensions",
             $"The job has reached the limit of {Limits.MaxSuspensionsPerJob:N0} suspensions. Wait for more jobs each "
                 + "time, or continue in a new job."),
+        ResultCode.GroupNotFound => GroupNotFinished(what),
+        ResultCode.ChildrenChanged => ChildrenChanged(what),
+        ResultCode.FamilyTooLarge => FamilyTooLarge(what, "children", "a limit. Submit fewer children."),
         ResultCode.TooManyWaitReferences => TooManyWaitReferences(Limits.MaxWaitReferences),
         _ => null,
     };
@@ -41,6 +44,23 @@ internal static class ResumeErrors
         $"Too many jobs are awaited or are children: the limit is {maxInCluster:N0} references per cluster, and a "
             + "namespace can use half of what the others leave. Wait for a batch instead of its jobs, retry when some "
             + "jobs have finished, or delete dead jobs.");
+
+    public static ApiError GroupNotFinished(string group) => ApiErrors.InvalidField(
+        "name", $"the job has no finished group '{group}'. Call RunChildren until it returns CHILDREN_FINISHED.");
+
+    public static ApiError ChildrenChanged(string group) => new(
+        StatusCode.FailedPrecondition, ErrorReason.ChildrenChanged,
+        $"An earlier attempt has submitted other children under the name '{group}'. Derive the children only from the "
+            + "job's payload and the values of its steps. Then start the job over: schedctl job requeue --start-over",
+        ("group", group));
+
+    /// <param name="group">The group's name.</param>
+    /// <param name="limit">The limit's name.</param>
+    /// <param name="details">The limit's description, followed by the fix.</param>
+    public static ApiError FamilyTooLarge(string group, string limit, string details) => new(
+        StatusCode.FailedPrecondition, ErrorReason.FamilyTooLarge,
+        $"With the children of '{group}', this job and its family alone would exceed {details}",
+        ("group", group), ("limit", limit));
 
     public static ApiError LeaseLost(FencingToken token) =>
         ApiErrors.FromResultCode(ResultCode.LeaseLost, $"{token.Value}")!;

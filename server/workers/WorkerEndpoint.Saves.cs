@@ -73,7 +73,6 @@ internal sealed partial class WorkerEndpoint
             $"{lease.Token.Value}");
         ApiErrors.ThrowIf(code switch
         {
-            ResultCode.WaitsForCapacity => null,
             ResultCode.InvalidState => ResumeErrors.StaleSave(request.Number),
             ResultCode.WaitCycle => ResumeErrors.SuspensionCycle(),
             _ => await resolver.ExplainAsync(code, names)

@@ -1,29 +1,13 @@
-using Grpc.Core;
 using Sched.V1;
 
 namespace Sched.Server.Jobs;
 
-/// <summary>The errors of groups of children.</summary>
+/// <summary>The errors of the children in a request.</summary>
 internal static class ChildErrors
 {
     /// <summary>Adds to an error which child it concerns.</summary>
     public static ApiError ForChild(string group, int index, ApiError error) =>
         error.WithContext($"Child {index} of '{group}': ", ("group", group), ("index", $"{index}"));
-
-    public static ApiError Changed(string group) => new(
-        StatusCode.FailedPrecondition, ErrorReason.ChildrenChanged,
-        $"An earlier attempt has submitted other children under the name '{group}'. Derive the children only from the "
-            + "job's payload and the values of its steps. Then start the job over: schedctl job requeue --start-over",
-        ("group", group));
-
-    public static ApiError TooLarge(string group, int count, FamilyLimitText limit) => new(
-        StatusCode.FailedPrecondition, ErrorReason.FamilyTooLarge,
-        $"With the {count:N0} children of '{group}', this job and its family alone would exceed {limit.Description}. "
-            + limit.Fix,
-        ("group", group), ("limit", limit.Name));
-
-    public static ApiError NotFinished(string group) => ApiErrors.InvalidField(
-        "name", $"the job has no finished group '{group}'. Call RunChildren until it returns CHILDREN_FINISHED.");
 
     public static ApiError WrongQuotaBytes() => ApiErrors.InvalidField(
         "quota_bytes",

@@ -22,7 +22,7 @@ internal sealed class FamilyReader(Replica node)
         var children = node.Host.Read(engine =>
             lease.FindRun(engine) is null ? throw ResumeErrors.LeaseLost(lease.Token).ToException()
             : engine.Families.FindGroup(lease.JobSeq, name) is not { IsFinished: true } group
-                ? throw ChildErrors.NotFinished(name).ToException()
+                ? throw ResumeErrors.GroupNotFinished(name).ToException()
             : engine.Families.ListChildren(group, firstIndex, MaxOutcomesPerPage)
                 .Select(child => (child.Seq, Outcome: ToOutcome(engine, group, child))).ToArray());
         var successes = Array.FindAll(children, static each => each.Outcome.Status == V1.TargetStatus.TargetSucceeded);

@@ -33,7 +33,7 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
         var group = FindGroup();
         ThrowIf(group is null || (group.Count == request.Count && group.Hash.Span.SequenceEqual(request.Hash.Span))
             ? null
-            : ChildErrors.Changed(request.Name));
+            : ResumeErrors.ChildrenChanged(request.Name));
         var created = group?.CreatedCount ?? 0;
         var hasNewChildren = request.Jobs.Count > 0 && request.FirstIndex + request.Jobs.Count > created;
         return request switch
@@ -115,19 +115,18 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
             ResultCode.Done => ToResponse(ChildrenState.ChildrenFinished, request.Count),
             ResultCode.ChildrenMissing => ToResponse(ChildrenState.ChildrenIncomplete, (int)result.ReturnValue),
             ResultCode.Suspended => ToResponse(ChildrenState.ChildrenSuspended, FindGroup()?.CreatedCount ?? 0),
-            _ => throw ToError(result).ToException(),
+            ResultCode.LeaseLost => throw ResumeErrors.LeaseLost(lease.Token).ToException(),
+            ResultCode.InvalidState => throw ResumeErrors.GroupNotFinished(request.Name).ToException(),
+            ResultCode.FamilyTooLarge => throw DescribeTooLarge((FamilyLimit)result.ReturnValue).ToException(),
+            _ => throw FromResultCode(result.Code, request.Name)!.ToException(),
         };
     }
 
-    private ApiError ToError(Result result) => result.Code switch
+    private ApiError DescribeTooLarge(FamilyLimit exceeded)
     {
-        ResultCode.LeaseLost => ResumeErrors.LeaseLost(lease.Token),
-        ResultCode.ChildrenChanged => ChildErrors.Changed(request.Name),
-        ResultCode.GroupNotFound or ResultCode.InvalidState => ChildErrors.NotFinished(request.Name),
-        ResultCode.FamilyTooLarge => ChildErrors.TooLarge(
-            request.Name, request.Count,
-            node.Host.Read(engine => FamilyLimitText.Describe(
-                (FamilyLimit)result.ReturnValue, _namespace, engine, node.ResumeLimiter.Limits))),
-        _ => FromResultCode(result.Code, request.Name)!,
-    };
+        var limit = node.Host.Read(
+            engine => FamilyLimitText.Describe(exceeded, _namespace, engine, node.ResumeLimiter.Limits));
+        return ResumeErrors.FamilyTooLarge(
+            request.Name, limit.Name, $"{limit.Description}. The group has {request.Count:N0} children. {limit.Fix}");
+    }
 }

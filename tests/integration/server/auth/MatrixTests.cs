@@ -78,7 +78,9 @@ public sealed partial class MatrixTests(AuthCluster cluster) : IClassFixture<Aut
         var needs = method.GetOptions().GetExtension(AccessExtensions.Access);
         var isAllowed = needs.RequiredRole == Role.Unspecified || contained.Contains(needs.RequiredRole)
             || (needs.OwnerRole != Role.Unspecified && contained.Contains(needs.OwnerRole));
-        return (isAllowed, isAllowed && (needs.ClusterScoped || isOfCluster));
+
+        // The audit log belongs to the cluster, but a request can filter it only by a namespace of the caller.
+        return (isAllowed, isAllowed && ((needs.ClusterScoped && method.Name != "ListAudit") || isOfCluster));
     }
 
     // Calls every RPC on the leader and a follower, in two namespaces. Returns a description of each call that was

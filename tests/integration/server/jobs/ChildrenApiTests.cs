@@ -139,6 +139,33 @@ public sealed class ChildrenApiTests
     }
 
     [Fact]
+    public async Task Inherited_headers_count_toward_a_childs_limit()
+    {
+        await using var node = await StartAsync();
+        var value = new string('x', 3_000);
+        var lease = await node.StartJobAsync("p", $"'headers': {{'a': '{value}'}},");
+        string Child(string header) => $"{{'type': 't', 'headers': {{'{header}': '{value}'}}}}";
+
+        var error = await node.RejectAsync(lease, Group("g", Child("a"), Child("b")));
+
+        Assert.Equal(("INVALID_FIELD", "1"), (error.Reason, error.Index));
+        Assert.Contains("inherits", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_child_waits_for_its_dependency()
+    {
+        await using var node = await StartAsync();
+        var (dependency, lease) = (await node.StartJobAsync("d"), await node.StartJobAsync("p"));
+
+        await node.RunAsync(lease, Group("g", "{'type': 't', 'after': {'jobs': 'd'}}"));
+
+        Assert.Equal(JobState.Scheduled, (await node.GetAsync("p")).Children[0].States[0].State);
+        await node.AckAsync(dependency, Success);
+        Assert.Equal("g", (await node.GetAsync((string)(await node.PollAsync("p"))["id"]!)).ChildOf.Group);
+    }
+
+    [Fact]
     public async Task The_next_attempt_continues_with_a_child_that_was_rejected()
     {
         await using var node = await StartAsync();

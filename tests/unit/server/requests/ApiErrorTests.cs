@@ -19,7 +19,8 @@ public sealed class ApiErrorTests
     public static TheoryData<ResultCode> Rejections =>
         [.. Enum.GetValues<ResultCode>().Except(
             [ResultCode.None, ResultCode.Done, ResultCode.Duplicate, ResultCode.ReturnedExisting,
-                ResultCode.FollowUpGone, ResultCode.Superseded])];
+                ResultCode.FollowUpGone, ResultCode.Superseded, ResultCode.ChildrenMissing,
+                ResultCode.Suspended, ResultCode.WaitsForCapacity])];
 
     [Theory]
     [MemberData(nameof(Rejections))]
@@ -36,6 +37,9 @@ public sealed class ApiErrorTests
     [InlineData(ResultCode.Done)]
     [InlineData(ResultCode.Duplicate)]
     [InlineData(ResultCode.ReturnedExisting)]
+    [InlineData(ResultCode.ChildrenMissing)]
+    [InlineData(ResultCode.Suspended)]
+    [InlineData(ResultCode.WaitsForCapacity)]
     public void Success_is_not_a_rejection(ResultCode code) => Assert.Null(ApiErrors.FromResultCode(code, "it"));
 
     [Theory]
