@@ -57,9 +57,9 @@ internal sealed class RecordedHistory
     {
         var id = JobIds.CreateFollowUpId(
             hashKey, new FollowUp(outcome.Seq, outcome.ClusterOutcomeSeq, FollowUpKind.OnSuccess));
-        var (name, outcome) = (new NameRecord[1], new OutcomeRecord[1]);
+        var (name, found) = (new NameRecord[1], new OutcomeRecord[1]);
         store.ReadNames([JobIds.ComputeIdKey(hashKey, namespaceNumber: 1, id)], name);
-        store.ReadOutcomes([name[0].JobSeq], outcome);
-        return outcome[0].State;
+        store.ReadOutcomes([name[0].JobSeq], found);
+        return found[0].State;
     }
 }
