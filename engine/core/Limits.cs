@@ -252,7 +252,7 @@ public static class Limits
 
     /// <summary>
     /// How long a job keeps its precedence while its family is idle. The time doubles with each unfinished job of the
-    /// namespace that has lost its precedence.
+    /// namespace that has lost its precedence, at most seven times.
     /// </summary>
     public const long PrecedenceTimeoutMs = 10 * 60_000L;
 

@@ -6,8 +6,8 @@ namespace Sched.Engine;
 /// <param name="Lapsed">The unfinished jobs that have lost their precedence, in the order of their first loss.</param>
 public sealed record PrecedenceView(uint NamespaceNumber, PrecedenceHolder[] Holders, long[] Lapsed)
 {
-    // Twenty doublings exceed the clock's range.
-    private const int MaxDoublings = 20;
+    // About 21 hours. Many jobs may have to lose precedence in turn before the family that they wait for gets it.
+    private const int MaxDoublings = 7;
 
     /// <summary>The job that has precedence; 0 for none.</summary>
     public long HolderSeq => Holders is [.., var holder] ? holder.Seq : 0;

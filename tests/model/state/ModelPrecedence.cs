@@ -41,7 +41,8 @@ internal sealed class ModelPrecedence
     public bool Expire(long steadyMs)
     {
         var count = Holders.Count;
-        while (Holders is [.., var holder] && steadyMs - _activeMs[holder] >= TimeoutMs * Math.Pow(2, Lapsed.Count))
+        while (Holders is [.., var holder]
+            && steadyMs - _activeMs[holder] >= TimeoutMs << Math.Min(Lapsed.Count, 7))
         {
             Holders.Remove(holder);
             if (!Lapsed.Contains(holder))

@@ -100,7 +100,8 @@ public sealed partial class LimitTests
     private static bool WakesInOneEntry(int count) => InFamily((cluster, _) =>
     {
         Array.ForEach(LeaseNewJobs(cluster, count), parent => cluster.AwaitChildren(parent, 1));
-        cluster.Ack(AckType.Success, cluster.Lease(count));
+        var children = Enumerable.Range(0, count).Chunk(Limits.MaxRunsPerGrant);
+        cluster.Ack(AckType.Success, [.. children.SelectMany(part => cluster.Lease(part.Length))]);
         return cluster.QueueView.ReadyCount == count;
     });
 
@@ -115,7 +116,7 @@ public sealed partial class LimitTests
 
     private static LeaseRef[] LeaseNewJobs(KeyedEngine cluster, int count) =>
     [
-        .. Enumerable.Repeat("", count).Chunk(500).SelectMany(keys =>
+        .. Enumerable.Repeat("", count).Chunk(Limits.MaxRunsPerGrant).SelectMany(keys =>
         {
             cluster.Submit(keys);
             return cluster.LeaseResumable(keys.Length);

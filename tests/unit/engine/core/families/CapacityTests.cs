@@ -139,6 +139,18 @@ public sealed class CapacityTests : IDisposable
     }
 
     [Fact]
+    public void The_time_stops_doubling_so_that_the_youngest_family_gets_its_turn()
+    {
+        _cluster.AwaitChildren(_roots[0], Margin + 1);
+        Array.ForEach(_roots[1..], root => WaitForCapacity(root, Margin));
+
+        for (var seq = 1; seq < Quota; seq++)
+        {
+            AssertPassesAfter(Limits.PrecedenceTimeoutMs << Math.Min(seq - 1, 7), from: seq, to: seq + 1);
+        }
+    }
+
+    [Fact]
     public void A_rewind_does_not_prolong_precedence_or_wake_a_waiting_parent()
     {
         _cluster.Advance(60_000);

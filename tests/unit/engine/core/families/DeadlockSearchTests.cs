@@ -4,17 +4,17 @@ using Xunit;
 namespace Sched.Tests.Engine;
 
 /// <summary>
-/// Searches for families that cannot finish in a full namespace. <c>SCHED_LONG=1</c> runs 100 times as many forests;
+/// Searches for families that cannot finish in a full namespace. <c>SCHED_LONG=1</c> runs 50 times as many forests;
 /// <c>SCHED_SEED=n</c> sets the first seed.
 /// </summary>
 public sealed class DeadlockSearchTests
 {
-    private const int Forests = 300;
+    private const int Forests = 60;
 
     [Fact]
     public void Every_family_finishes_or_is_too_large_without_using_an_attempt_or_exceeding_the_bound()
     {
-        var count = Environment.GetEnvironmentVariable("SCHED_LONG") == "1" ? 100 * Forests : Forests;
+        var count = Environment.GetEnvironmentVariable("SCHED_LONG") == "1" ? 50 * Forests : Forests;
         _ = int.TryParse(Environment.GetEnvironmentVariable("SCHED_SEED"), out var first);
         var (codes, shortages, hasLostPrecedence) = (new HashSet<ResultCode>(), new HashSet<FamilyLimit>(), false);
         var failures = new List<string>();

@@ -12,6 +12,9 @@ internal sealed class ForestRun : IDisposable
 {
     private const int MaxRounds = 20_000;
 
+    // Longer than any precedence of an idle family, and much shorter than the timeout of a suspension.
+    private const long MaxIdleMs = 24 * 3_600_000L;
+
     private readonly KeyedEngine _cluster = new(hasTwin: false);
     private readonly Random _random;
     private readonly RandomForest _forest;
@@ -22,6 +25,7 @@ internal sealed class ForestRun : IDisposable
 
     // More lost sessions could use up a job's free returns.
     private int _crashesLeft = Limits.MaxUncountedReleases;
+    private long _lastActiveMs;
 
     public ForestRun(int seed)
     {
@@ -110,6 +114,7 @@ internal sealed class ForestRun : IDisposable
         var (lease, commands) = _running[index];
         Assert.True(commands.MoveNext());
         Codes.Add(commands.Current);
+        _lastActiveMs = _cluster.ClockMs;
         if (_cluster.GetLiveState(lease.Seq) != RunState.Leased)
         {
             _running.RemoveAt(index);
@@ -134,11 +139,10 @@ internal sealed class ForestRun : IDisposable
         }
     }
 
-    // A suspension's timeout is too late to count as a way out.
     private void WaitForTimer()
     {
         var dueMs = Engine.DueRunQueries.NextDueMs;
-        Assert.True(dueMs < Limits.MaxSuspensionMs, $"The families are deadlocked. {Describe()}");
+        Assert.True(dueMs - _lastActiveMs < MaxIdleMs, $"The families are deadlocked. {Describe()}");
         _cluster.Advance(Math.Max(0, dueMs - _cluster.ClockMs));
     }
 

@@ -49,15 +49,16 @@ internal sealed class ChildCommands(Random random, ModelState state)
 
     private Command[] Next() => random.Next(100) switch
     {
-        < 35 => PickLeased(IsInFamily) is { } parent ? RunParent(parent) : [],
-        < 40 => PickLeased(static _ => false) is { } root ? RunParent(root) : [],
-        < 55 => Pick(static run => run is { State: RunState.Leased, Group: not null, Saved: null }) is { } child
-            ? [Ack(child, random.Next(3) == 0 ? AckType.Fail : AckType.Success, random.Next(3) * 150)]
+        < 15 => PickLeased(static run => run.Saved?.Groups.Count > 0) is { } parent ? RunParent(parent) : [],
+        < 30 => PickLeased(IsInFamily) is { } member ? RunParent(member) : [],
+        < 35 => PickLeased(static _ => false) is { } root ? RunParent(root) : [],
+        < 55 => Pick(static run => run is { State: RunState.Leased, Group: not null }) is { } child
+            ? FinishChildren(child.Group!)
             : [],
-        < 75 => Grant(),
-        < 85 => Step(),
+        < 77 => Grant(),
+        < 87 => Step(),
         < 92 => Pick(static run => run.KeepsPayload && IsInFamily(run)) is { } dead ? [Requeue(dead)] : [],
-        < 97 => Pick(IsInFamily) is { } member ? [Change(member)] : [],
+        < 97 => Pick(IsInFamily) is { } changed ? [Change(changed)] : [],
         _ => [new PutNamespace(Namespace, null) { Limits = Quotas() }],
     };
 
@@ -74,7 +75,8 @@ internal sealed class ChildCommands(Random random, ModelState state)
         request = request with { Lease = LeaseOf(parent), Action = ChildrenAction.Start, ResumeLimits = _limits };
         if (group is { IsFinished: true } && group.Outcomes.Any(static child => child.State == RunState.Dead))
         {
-            return [request with { Action = ChildrenAction.ReportUncaught }, Ack(parent, AckType.Fail, 0)];
+            Command[] failure = [request with { Action = ChildrenAction.ReportUncaught }, Ack(parent, AckType.Fail, 0)];
+            return random.Next(3) == 0 ? failure : [.. failure, Requeue(parent)];
         }
 
         var firstIndex = Math.Max(0, (group?.Children.Count ?? 0) + (random.Next(9) == 0 ? random.Next(-1, 2) : 0));
@@ -117,6 +119,12 @@ internal sealed class ChildCommands(Random random, ModelState state)
             Dependencies = new Dependencies([target.AsTarget], (WaitKind)random.Next(1, 4)),
         };
     }
+
+    private Command[] FinishChildren(ModelGroup group) =>
+    [
+        .. group.Children.Where(static child => child.State == RunState.Leased)
+            .Select(child => Ack(child, random.Next(2) == 0 ? AckType.Fail : AckType.Success, random.Next(3) * 150)),
+    ];
 
     private Command[] Grant()
     {
