@@ -24,6 +24,8 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
 
     public OutboxStep[] Steps { get; init; } = [];
 
+    public string[] Names { get; init; } = [];
+
     public Dictionary<string, string> Variables { get; init; } = [];
 
     public bool Commits { get; init; }
@@ -44,7 +46,8 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
 }
 
 /// <summary>Translates requests into calls of the client.</summary>
-internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, IServiceProvider services)
+internal sealed class Driver(
+    IJobClient jobs, SchedClient client, Gates gates, Releases releases, IServiceProvider services)
 {
     public const string Client = "dotnet";
 
@@ -64,6 +67,36 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
 
         Environment.Exit(1);
     }
+
+    public static JobOptions OptionsOf(JobOrder order) => new()
+    {
+        Id = order.Id,
+        Key = order.Key,
+        Queue = order.Queue,
+        Delay = order.Delay is null ? null : Parse(order.Delay),
+        Then = order.OnSuccess is null ? [] : [MessageOf(order.OnSuccess)],
+    };
+
+    public static IReturns<Reply> MessageOf(JobOrder order) => (IReturns<Reply>)order.Payload.Deserialize(
+        order.Type switch
+        {
+            "add" => typeof(Add),
+            "twice" => typeof(Twice),
+            "hold" => typeof(Hold),
+            "hang" => typeof(Hang),
+            "flaky" => typeof(Flaky),
+            "limited" => typeof(Limited),
+            "gated" => typeof(Gated),
+            "export" => typeof(Export),
+            "order" => typeof(Order),
+            "backfill" => typeof(Backfill),
+            "versioned" => typeof(Versioned),
+            "group" => typeof(Group),
+            "document" => typeof(Document),
+            "tuned" => typeof(Tuned),
+            _ => throw new ArgumentException($"Unknown job type '{order.Type}'.", nameof(order)),
+        },
+        JsonSerializerOptions.Web)!;
 
     private async Task RespondAsync(Request request)
     {
@@ -111,6 +144,7 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         "diamond" => await DiamondAsync(request.Id),
         "steps" => await RunToEndAsync(new Stepped(), request.Id),
         "fanOut" => await RunToEndAsync(new Parent(request.Count), request.Id),
+        "deploy" => releases[request.Id] = new Release(request.Names, request.Name),
         "open" => new { Opened = gates[request.Name].TrySetResult() },
         "load" => await DoneAsync(Task.WhenAll(
             Enumerable.Range(0, request.Callers).Select(_ => SubmitInTurnAsync(request.JobsPerCaller)))),
@@ -141,9 +175,9 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
 
     private async Task<object> DiamondAsync(string id)
     {
-        JobRequest Sum(string name, params string[] parents) => jobs.JobFor(
-            new SumParents(),
-            new() { Id = $"{id}-{name}", After = WaitTargets.ForJobs(parents.Select(each => $"{id}-{each}")) });
+        JobRequest Sum(string name, params string[] dependencies) => jobs.JobFor(
+            new SumDependencies(),
+            new() { Id = $"{id}-{name}", After = WaitTargets.ForJobs(dependencies.Select(each => $"{id}-{each}")) });
 
         var first = jobs.JobFor(new Add(1, 2), new() { Id = $"{id}-a" });
         var results = await client.SubmitManyAsync([first, Sum("b", "a"), Sum("c", "a"), Sum("d", "b", "c")]);
@@ -249,35 +283,12 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
         }
     }
 
-    private static JobOptions OptionsOf(JobOrder order) => new()
-    {
-        Id = order.Id,
-        Key = order.Key,
-        Queue = order.Queue,
-        Delay = order.Delay is null ? null : Parse(order.Delay),
-        Then = order.OnSuccess is null ? [] : [MessageOf(order.OnSuccess)],
-    };
-
     private static KeyLimits LimitsOf(Request request) => new()
     {
         MaxConcurrency = request.MaxConcurrency,
         Rate = new RateLimit { Count = request.RatePerMinute, Period = TimeSpan.FromMinutes(1) },
         Weight = request.Weight,
     };
-
-    private static IReturns<Reply> MessageOf(JobOrder order) => (IReturns<Reply>)order.Payload.Deserialize(
-        order.Type switch
-        {
-            "add" => typeof(Add),
-            "twice" => typeof(Twice),
-            "hold" => typeof(Hold),
-            "hang" => typeof(Hang),
-            "flaky" => typeof(Flaky),
-            "limited" => typeof(Limited),
-            "tuned" => typeof(Tuned),
-            _ => throw new ArgumentException($"Unknown job type '{order.Type}'.", nameof(order)),
-        },
-        JsonSerializerOptions.Web)!;
 
     private static TimeSpan Parse(string seconds) =>
         TimeSpan.FromSeconds(int.Parse(seconds.TrimEnd('s'), CultureInfo.InvariantCulture));

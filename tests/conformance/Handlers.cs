@@ -19,6 +19,11 @@ internal sealed record Hang(string Gate) : IReturns<Reply>;
 [Job(Attempts = 3, RetryDelays = "10ms")]
 internal sealed record Flaky(int Failures, bool Permanent) : IReturns<Reply>;
 
+internal sealed record Gated(string Gate, int Value) : IReturns<Reply>;
+
+[Job("sumDependencies")]
+internal sealed record SumDependencies : IReturns<Reply>;
+
 internal sealed record Limited : IReturns<Reply>;
 
 [Job(Queue = "tuned", Attempts = 4, RetryDelays = "5s 1m", RunTimeout = "2m")]
@@ -30,11 +35,19 @@ internal sealed class Gates
 
     public TaskCompletionSource this[string name] =>
         _gates.GetOrAdd(name, static _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
+
+    public void FailUnlessOpen(string name)
+    {
+        if (!this[name].Task.IsCompleted)
+        {
+            throw new JobFailedException($"closed-{name}");
+        }
+    }
 }
 
 internal sealed class Handlers(Gates gates)
     : IJob<Add, Reply>, IJob<Twice, Reply>, IJob<Hold, Reply>, IJob<Hang, Reply>, IJob<Flaky, Reply>,
-        IJob<Limited, Reply>
+        IJob<Gated, Reply>, IJob<SumDependencies, Reply>, IJob<Limited, Reply>
 {
     public Task<Reply> RunAsync(Add message, JobContext job, CancellationToken cancellationToken) =>
         Task.FromResult(Begin(job, message.A + message.B));
@@ -76,6 +89,19 @@ internal sealed class Handlers(Gates gates)
         var text = $"boom-{job.Attempt}";
         Exception error = message.Permanent ? new JobFailedException(text) : new InvalidOperationException(text);
         throw error;
+    }
+
+    public Task<Reply> RunAsync(Gated message, JobContext job, CancellationToken cancellationToken)
+    {
+        var reply = Begin(job, message.Value);
+        gates.FailUnlessOpen(message.Gate);
+        return Task.FromResult(reply);
+    }
+
+    public async Task<Reply> RunAsync(SumDependencies message, JobContext job, CancellationToken cancellationToken)
+    {
+        var dependencies = await job.GetDependenciesAsync(cancellationToken);
+        return Begin(job, 1 + dependencies.Sum(each => each.GetResult<Reply>(job).Value));
     }
 
     public Task<Reply> RunAsync(Limited message, JobContext job, CancellationToken cancellationToken) =>

@@ -2,6 +2,7 @@
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 using Sched.Hosting;
 using Sched.Sdk;
@@ -23,16 +24,25 @@ var catalog = database is not null ? new JobCatalog().Add<ScriptedHandler, Scrip
     .Add<Handlers, Hang, Reply>()
     .Add<Handlers, Flaky, Reply>()
     .Add<Handlers, Limited, Reply>()
-    .Add<ResumingHandlers, SumParents, Reply>()
-    .Add<ResumingHandlers, Stepped, Reply>()
-    .Add<ResumingHandlers, Parent, Reply>()
+    .Add<Handlers, Gated, Reply>()
+    .Add<Handlers, SumDependencies, Reply>()
+    .Add<StepHandlers, Stepped, Reply>()
+    .Add<StepHandlers, Export, Reply>()
+    .Add<StepHandlers, Order, Reply>()
+    .Add<StepHandlers, Backfill, Reply>()
+    .Add<StepHandlers, Versioned, Reply>()
+    .Add<ParentHandlers, Parent, Reply>()
+    .Add<ParentHandlers, Group, Reply>()
+    .Add<ParentHandlers, Document, Reply>()
     .Add<Tick>();
 var builder = Host.CreateEmptyApplicationBuilder(new());
-builder.Services.AddSingleton<Gates>().AddSingleton<Driver>().AddSingleton<Database>()
+builder.Logging.SetMinimumLevel(database is null ? LogLevel.Warning : LogLevel.None)
+    .AddConsole(static console => console.LogToStandardErrorThreshold = LogLevel.Warning);
+builder.Services.AddSingleton<Gates>().AddSingleton<Releases>().AddSingleton<Driver>().AddSingleton<Database>()
     .AddSingleton(_ => NpgsqlDataSource.Create(database!));
 builder.AddSched(catalog, sched =>
 {
-    sched.Namespace = "conformance";
+    sched.Namespace = args is ["--namespace", var other] ? other : "conformance";
     sched.Name = sched.Queue = Driver.Client;
     sched.Timeout = TimeSpan.FromSeconds(60);
     sched.Slots = 2;

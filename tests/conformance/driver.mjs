@@ -1,4 +1,5 @@
 // The conformance driver of the Node.js client. DESIGN.md describes the protocol.
+import { randomInt, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
@@ -20,10 +21,12 @@ import {
 const CLIENT = "node";
 const TUNING = { retry: { maxAttempts: 4, delays: ["5s", "1m"] }, runTimeout: "2m" };
 
-const sched = new Sched({ namespace: "conformance", name: CLIENT, timeout: "60s" });
+const namespace = process.argv[2] === "--namespace" ? process.argv[3] : "conformance";
+const sched = new Sched({ namespace, name: CLIENT, timeout: "60s" });
 const queue = CLIENT;
 const gates = new Map();
 const handles = new Map();
+const releases = new Map();
 
 function gateOf(name) {
   if (!gates.has(name)) {
@@ -35,6 +38,10 @@ function gateOf(name) {
   return gates.get(name);
 }
 
+function failUnlessOpen(gate) {
+  if (!gateOf(gate).isOpen) throw new Fail(`closed-${gate}`);
+}
+
 const traceId = () => trace.getActiveSpan()?.spanContext().traceId;
 const describe = ({ state, error }) => ({ state, error });
 
@@ -44,6 +51,11 @@ function begin(job, value) {
 }
 
 const sumOf = (targets) => targets.reduce((sum, each) => sum + each.result().value, 0);
+
+function report(job, reply, values) {
+  console.log(`results ${job.id} ${values.join(",")}`);
+  return { ...reply, value: values.filter(Number.isInteger).reduce((sum, each) => sum + each, 0) };
+}
 
 // Returns the step's value, or the children's results.
 async function runStage(job, name, { ms, children, targets }, catches) {
@@ -135,11 +147,16 @@ const definitions = {
     if (job.attempt <= failures) throw new (permanent ? Fail : Error)(`boom-${job.attempt}`);
     return reply;
   }),
+  gated: sched.job("gated", { queue }, ({ gate, value }, job) => {
+    const reply = begin(job, value);
+    failUnlessOpen(gate);
+    return reply;
+  }),
   limited: sched.job("limited", { queue }, () => {
     throw new RateLimited("30m");
   }),
   scripted: sched.job("scripted", { queue }, runScript),
-  sumParents: sched.job("sumParents", { queue }, async (_, job) =>
+  sumDependencies: sched.job("sumDependencies", { queue }, async (_, job) =>
     begin(job, 1 + sumOf(await job.dependencies())),
   ),
   stepped: sched.job("stepped", { queue, retry: { delays: ["10ms"] } }, async (_, job) => {
@@ -155,11 +172,90 @@ const definitions = {
     await job.step("count", count);
     return reply;
   }),
-  parent: sched.job("parent", { queue }, async ({ count }, job) => {
+  export: sched.job("export", { queue, retry: { delays: ["10ms"] } }, async ({ gate }, job) => {
+    const upload = await job.step("create", () => {
+      const value = randomInt(1, 2 ** 31);
+      console.log(`step ${job.id} create ${value}`);
+      return { value };
+    });
+    await job.step("parts", async () => {
+      if (job.cursor === undefined) {
+        await job.saveCursor(1);
+        throw new Error("Not now.");
+      }
+
+      console.log(`step ${job.id} parts`);
+      while (!gateOf(gate).isOpen) {
+        await setTimeout(50);
+        await job.saveCursor(job.cursor + 1);
+      }
+    });
+    return begin(job, upload.value);
+  }),
+  order: sched.job("order", { queue }, async ({ unique }, job) => {
+    await job.step("pay", async () => {
+      const options = { key: job.key, unique: unique ? { key: job.id, onConflict: "RETURN_EXISTING" } : undefined };
+      await job.waitFor({ jobs: [await definitions.add.submit({ a: 1, b: 1 }, options)] });
+    });
+    return begin(job, 0);
+  }),
+  backfill: sched.job(
+    "backfill",
+    { queue, retry: { maxAttempts: 3, delays: ["10ms", "1h"] } },
+    async ({ pages, stride }, job) => {
+      await job.step("pages", async () => {
+        const page = job.cursor ?? 0;
+        if (page >= pages) return;
+        await job.saveCursor(page + stride);
+        throw new Error("Not now.");
+      });
+      return begin(job, pages);
+    },
+  ),
+  versioned: sched.job("versioned", { queue }, async (_, job) => {
+    const { names, snoozing } = releases.get(job.id);
+    for (const name of names) {
+      await job.step(name, async () => {
+        console.log(`step ${job.id} ${name} ${job.cursor ?? 0}`);
+        if (name !== snoozing) return;
+        await job.saveCursor((job.cursor ?? 0) + 1);
+        throw new Snooze("1h");
+      });
+    }
+
+    return begin(job, 0);
+  }),
+  parent: sched.job("parent", { queue }, async ({ count, depth }, job) => {
     const reply = begin(job, 0);
-    const payloads = Array.from({ length: count }, (_, a) => ({ a, b: 1 }));
-    const sums = await job.runChildren("fanOut", definitions.add, payloads);
-    return { ...reply, value: sums.reduce((sum, each) => sum + each.value, 0) };
+    const payloads = Array.from({ length: count }, (_, a) => (depth ? { count, depth: depth - 1 } : { a, b: 1 }));
+    const results = await job.runChildren("fanOut", depth ? definitions.parent : definitions.add, payloads);
+    const values = results.map((each) => each.value);
+    return report(job, reply, values);
+  }),
+  group: sched.job("group", { queue }, async ({ children, outcomes }, job) => {
+    const reply = begin(job, 0);
+    const payloads = children.map((child) => child.payload);
+    const group = ["group", definitions[children[0].type], payloads, (_, index) => optionsOf(children[index])];
+    const valueOf = (outcome) => (outcome.succeeded ? outcome.result().value : `${outcome.id} ${outcome.error}`);
+    const values = outcomes
+      ? (await job.runChildrenWithOutcomes(...group)).map(valueOf)
+      : (await job.runChildren(...group)).map((each) => each.value);
+    return report(job, reply, values);
+  }),
+  document: sched.job("document", { queue }, async ({ gate }, job) => {
+    const payloads = [0, 1, 2].map((a) => ({ a, b: 1 }));
+    await job.runChildren("pages", definitions.add, payloads);
+    const name = await job.step("name", () => `${job.id}-${randomUUID()}`);
+    await job.step("submit", async () => {
+      const batch = await sched.openBatch(name);
+      await definitions.add.submitMany(payloads, ({ a }) => ({ batch, id: `${a}`, key: job.key }));
+      await batch.close();
+    });
+    await job.step("wait", async () => {
+      await job.waitFor({ batches: [name] });
+    });
+    failUnlessOpen(gate);
+    return begin(job, 0);
   }),
   tuned: sched.job("tuned", { queue: "tuned", ...TUNING }),
 };
@@ -279,11 +375,18 @@ const operations = {
       { id: c, after: [a] },
       { id: d, after: [b, c] },
     ];
-    return (await definitions.sumParents.submitMany([{}, {}, {}], (_, index) => options[index])).at(-1).result();
+    const dependents = await definitions.sumDependencies.submitMany([{}, {}, {}], (_, index) => options[index]);
+    return dependents.at(-1).result();
   },
   steps: async ({ id }) => (await definitions.stepped.submit({}, { id })).result(),
   fanOut: async ({ id, count }) => (await definitions.parent.submit({ count }, { id })).result(),
-  open: ({ name }) => gateOf(name).open(),
+  deploy({ id, names, name }) {
+    releases.set(id, { names, snoozing: name });
+  },
+  open({ name }) {
+    gateOf(name).isOpen = true;
+    gateOf(name).open();
+  },
   async load({ callers, jobsPerCaller }) {
     await Promise.all(Array.from({ length: callers }, () => submitInTurn(jobsPerCaller)));
   },

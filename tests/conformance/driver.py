@@ -3,12 +3,14 @@
 import asyncio
 import json
 import os
+import random
 import re
 import signal
 import sys
 import threading
 import time
 import traceback
+import uuid
 from collections import defaultdict
 from dataclasses import asdict, dataclass
 
@@ -29,14 +31,16 @@ from schedclient import (
 )
 
 CLIENT = "python"
+NAMESPACE = sys.argv[2] if sys.argv[1:2] == ["--namespace"] else "conformance"
 KINDS = {False: "new", True: "duplicate"}
 TUNING = {"retry": {"max_attempts": 4, "delays": ["5s", "1m"]}, "run_timeout": "2m"}
 
-sched = AsyncSched(namespace="conformance", name=CLIENT, timeout=60)
-blocking = Sched(namespace="conformance", timeout=60)
+sched = AsyncSched(namespace=NAMESPACE, name=CLIENT, timeout=60)
+blocking = Sched(namespace=NAMESPACE, timeout=60)
 gates = defaultdict(asyncio.Event)
 thread_gates = defaultdict(threading.Event)
 handles = {}
+releases = {}
 
 
 @dataclass
@@ -96,13 +100,25 @@ async def flaky(failures: int, permanent: bool) -> Reply:
     return reply
 
 
+def fail_unless_open(gate):
+    if not thread_gates[gate].is_set():
+        raise Fail(f"closed-{gate}")
+
+
+@sched.job(queue=CLIENT)
+def gated(gate: str, value: int) -> Reply:
+    reply = begin(value)
+    fail_unless_open(gate)
+    return reply
+
+
 @sched.job(queue=CLIENT)
 def limited() -> Reply:
     raise RateLimited("30m")
 
 
-@sched.job(name="sumParents", queue=CLIENT)
-def sum_parents() -> Reply:
+@sched.job(name="sumDependencies", queue=CLIENT)
+def sum_dependencies() -> Reply:
     return begin(1 + sum(each.result(add).value for each in current_job().dependencies()))
 
 
@@ -122,12 +138,109 @@ def stepped() -> Reply:
     return reply
 
 
+@sched.job(queue=CLIENT, retry={"delays": ["10ms"]})
+def export(gate: str) -> Reply:
+    job = current_job()
+
+    def create() -> Reply:
+        number = random.randrange(1, 2**31)
+        write(f"step {job.id} create {number}")
+        return Reply(number, CLIENT, trace_id())
+
+    def send_parts():
+        if job.cursor is None:
+            job.save_cursor(1)
+            raise RuntimeError("Not now.")
+        write(f"step {job.id} parts")
+        while not thread_gates[gate].wait(0.05):
+            job.save_cursor(job.cursor + 1)
+
+    upload = job.step("create", create)
+    job.step("parts", send_parts)
+    return begin(upload.value)
+
+
 @sched.job(queue=CLIENT)
-async def parent(count: int) -> Reply:
-    reply = begin(0)
-    sums = await current_job().aio.run_children("fanOut", (add.prepare(i, 1) for i in range(count)))
-    reply.value = sum(each.value for each in sums)
+async def order(unique: bool) -> Reply:
+    job = current_job()
+
+    async def pay():
+        options = {"unique": {"key": job.id, "on_conflict": "RETURN_EXISTING"}} if unique else {}
+        await job.aio.wait_for(jobs=[await add.using(key=job.key, **options).submit(1, 1)])
+
+    await job.aio.step("pay", pay)
+    return begin(0)
+
+
+@sched.job(queue=CLIENT, retry={"max_attempts": 3, "delays": ["10ms", "1h"]})
+async def backfill(pages: int, stride: int) -> Reply:
+    job = current_job()
+
+    async def copy():
+        if (page := job.cursor or 0) < pages:
+            await job.aio.save_cursor(page + stride)
+            raise ConnectionError("Not now.")
+
+    await job.aio.step("pages", copy)
+    return begin(pages)
+
+
+@sched.job(queue=CLIENT)
+def versioned() -> Reply:
+    job = current_job()
+    names, snoozing = releases[job.id]
+
+    def run_step(name):
+        write(f"step {job.id} {name} {job.cursor or 0}")
+        if name == snoozing:
+            job.save_cursor((job.cursor or 0) + 1)
+            raise Snooze("1h")
+
+    for name in names:
+        job.step(name, lambda name=name: run_step(name))
+    return begin(0)
+
+
+def report(reply, values):
+    write(f"results {current_job().id} {','.join(map(str, values))}")
+    reply.value = sum(each for each in values if isinstance(each, int))
     return reply
+
+
+@sched.job(queue=CLIENT)
+async def parent(count: int, depth: int = 0) -> Reply:
+    reply = begin(0)
+    children = (parent.prepare(count, depth - 1) if depth else add.prepare(i, 1) for i in range(count))
+    return report(reply, [each.value for each in await current_job().aio.run_children("fanOut", children)])
+
+
+@sched.job(queue=CLIENT)
+def group(children: list[dict], outcomes: bool) -> Reply:
+    job, reply, prepared = current_job(), begin(0), [prepare(each) for each in children]
+    if not outcomes:
+        return report(reply, [each.value for each in job.run_children("group", prepared)])
+    finished = job.run_children_with_outcomes("group", prepared)
+    return report(reply, [each.result().value if each.succeeded else f"{each.id} {each.error}" for each in finished])
+
+
+@sched.job(queue=CLIENT)
+async def document(gate: str) -> Reply:
+    job = current_job()
+    await job.aio.run_children("pages", [add.prepare(page, 1) for page in range(3)])
+    name = await job.aio.step("name", lambda: f"{job.id}-{uuid.uuid4()}")
+
+    async def submit_rows():
+        batch = await sched.open_batch(name)
+        await batch.submit_many(add.using(id=str(row), key=job.key).prepare(row, 1) for row in range(3))
+        await batch.close()
+
+    async def wait():
+        await job.aio.wait_for(batches=[name])
+
+    await job.aio.step("submit", submit_rows)
+    await job.aio.step("wait", wait)
+    fail_unless_open(gate)
+    return begin(0)
 
 
 @sched.job(queue="tuned", **TUNING)
@@ -214,7 +327,8 @@ def scripted(behaviors: list[dict], stages: list[dict] | None = None) -> str:
 
 
 sched.schedule("python-tick", tick.prepare(), cron="0 4 1 1 *", time_zone="Europe/Berlin")
-DEFINITIONS = {each.type: each for each in (add, twice, hold, hang, flaky, limited, tuned)}
+RESUMABLE = (export, order, backfill, versioned, group, document)
+DEFINITIONS = {each.type: each for each in (add, twice, hold, hang, flaky, gated, limited, tuned, *RESUMABLE)}
 
 
 def definition_of(job):
@@ -268,8 +382,8 @@ async def submit_to_ordered_queue(queue, job):
 
 async def diamond(id):
     a, b, c, d = (f"{id}-{name}" for name in "abcd")
-    parents = {b: [a], c: [a], d: [b, c]}
-    dependents = [sum_parents.using(id=each, after=after).prepare() for each, after in parents.items()]
+    graph = {b: [a], c: [a], d: [b, c]}
+    dependents = [sum_dependencies.using(id=each, after=after).prepare() for each, after in graph.items()]
     submitted = await sched.submit_many([add.using(id=a).prepare(1, 2), *dependents])
     return asdict(await submitted[-1].result())
 
@@ -335,6 +449,8 @@ async def run(request):
             return asdict(await (await stepped.using(id=id).submit()).result())
         case {"op": "fanOut", "id": id, "count": count}:
             return asdict(await (await parent.using(id=id).submit(count)).result())
+        case {"op": "deploy", "id": id, "names": names}:
+            releases[id] = names, request.get("name")
         case {"op": "open", "name": name}:
             gates[name].set()
             thread_gates[name].set()

@@ -176,14 +176,14 @@ public sealed partial class ConformanceTests(ConformanceCluster cluster) : IClas
         Assert.Equal((42, "3"), (ValueOf(followUp), followUp.Headers["sched-batch-succeeded"]));
     }
 
-    [Theory, MemberData(nameof(Clients)), Trait(Feature, "Read the parent's result in a continuation")]
-    public async Task A_continuation_reads_the_result_of_its_parent(string client)
+    [Theory, MemberData(nameof(Clients)), Trait(Feature, "Read the predecessor's result in a continuation")]
+    public async Task A_continuation_reads_the_result_of_its_predecessor(string client)
     {
-        var parent = await cluster.DriverOf(client).SubmitAsync(Add(3, 4) with { OnSuccess = Job("twice") });
+        var first = await cluster.DriverOf(client).SubmitAsync(Add(3, 4) with { OnSuccess = Job("twice") });
 
-        var child = await FinishedAsync(Assert.Single(await FindAsync("twice", 1)).Id);
+        var next = await FinishedAsync(Assert.Single(await FindAsync("twice", 1)).Id);
 
-        Assert.Equal((14, parent), (ValueOf(child), child.Headers["sched-parent"]));
+        Assert.Equal((14, first), (ValueOf(next), next.Headers["sched-parent"]));
     }
 
     [Theory, MemberData(nameof(Clients)), Trait(Feature, "Declare a queue in code")]
