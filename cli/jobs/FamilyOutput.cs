@@ -35,7 +35,7 @@ internal static class FamilyOutput
             printer.Gap();
             printer.Rows(GroupColumns, groups.Select(static group => new[]
             {
-                group.Name, Number(group.Count), StatesOf(group),
+                group.Name, Count(group.Count), StatesOf(group),
             }));
         }
 
@@ -88,7 +88,7 @@ internal static class FamilyOutput
             .Any(static each => each.State is JobState.Dead or JobState.Unknown or JobState.Expired);
         return
         [
-            ("children wait", waiting?.WaitReason ?? ""),
+            ("waiting child", waiting?.WaitReason ?? ""),
             ("requeue", FamilyDescriber.ExplainRequeue(job).Replace(". ", ".\n", StringComparison.Ordinal)),
             ("list failures", hasFailures ? List("--failed") : ""),
             ("list family", List()),

@@ -53,8 +53,8 @@ public static class FamilyDescriber
         [
             $"This job failed because of its children in '{group.Name}'.",
             dead == 0 ? "" : $"Requeuing it also requeues {Children(dead, "dead")}, and waits for the new outcomes.",
-            unknown == 0 ? "" : $"A requeue skips {Children(unknown, "unknown")}, which may have run already: "
-                + "decide about each one and requeue it first, or this job fails again.",
+            unknown == 0 ? "" : $"A requeue skips {Children(unknown, "unknown")}, which may have run already. "
+                + "Check and requeue unknown children first, or this job fails again.",
             others == 0 ? "" : $"Only starting over replaces {Children(others, "cancelled or expired")}.",
         ];
         return string.Join(' ', sentences.Where(static sentence => sentence.Length > 0));

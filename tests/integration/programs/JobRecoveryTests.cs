@@ -53,7 +53,7 @@ public sealed class JobRecoveryTests
     }
 
     [Fact]
-    public async Task A_dependent_waits_for_the_copy_of_its_parent_and_a_suspended_job_starts_over()
+    public async Task A_dependent_waits_for_the_copy_of_its_dependency_and_a_suspended_job_starts_over()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
         var (node, lines) = (cluster[0], cluster.PathOf("deleted.jsonl"));
@@ -64,8 +64,8 @@ public sealed class JobRecoveryTests
         await RunAsync(node.Address, "batch", "close", "b");
         (string Id, string Fields)[] jobs =
         [
-            ("parent", ""), ("kept", ""), ("unlisted", ""), ("suspended", ""),
-            ("both", After("'jobs':['parent','kept']")), ("orphan", After("'jobs':['unlisted']")),
+            ("render", ""), ("kept", ""), ("unlisted", ""), ("suspended", ""),
+            ("both", After("'jobs':['render','kept']")), ("orphan", After("'jobs':['unlisted']")),
             ("of-batch", After("'batches':['b']")),
         ];
         foreach (var (id, fields) in jobs)
@@ -80,24 +80,48 @@ public sealed class JobRecoveryTests
             lines,
             listed.Where(static line => !line.Contains("\"id\":\"unlisted\"", StringComparison.Ordinal)),
             TestContext.Current.CancellationToken);
-        await node.Api.DeleteJobsAsync("both", "orphan", "of-batch", "parent", "unlisted", "suspended", "b/member");
+        await node.Api.DeleteJobsAsync("both", "orphan", "of-batch", "render", "unlisted", "suspended", "b/member");
 
         var (code, outcomes) = await RecoverAsync(node, lines);
 
         string[] expected =
         [
             "b/member created LEFT_BATCH", "both created RECOVERED", "kept skipped STILL_EXISTS",
-            "of-batch rejected PARENT_GONE", "orphan rejected PARENT_GONE", "parent created RECOVERED",
+            "of-batch rejected DEPENDENCY_GONE", "orphan rejected DEPENDENCY_GONE", "render created RECOVERED",
             "suspended created RECOVERED",
         ];
         Assert.Equal(expected, outcomes);
         Assert.Equal(1, code);
         var both = await node.Api.GetAsync("again-both");
-        Assert.Equal(["again-parent", "kept"], both.WaitsFor.Select(static target => target.Job));
-        Assert.Equal(V1.ParentFailure.Run, both.Spec.After.OnFailure);
+        Assert.Equal(["again-render", "kept"], both.WaitsFor.Select(static target => target.Job));
+        Assert.Equal(V1.DependencyFailure.Run, both.Spec.After.OnFailure);
         Assert.Equal(JobState.Ready, (await node.Api.GetAsync("again-suspended")).State);
 
-        static string After(string parents) => $",'after':{{{parents},'on_failure':'RUN'}}";
+        static string After(string dependencies) => $",'after':{{{dependencies},'on_failure':'RUN'}}";
+    }
+
+    [Fact]
+    public async Task A_parent_is_recovered_without_its_children()
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var (node, lines) = (cluster[0], cluster.PathOf("deleted.jsonl"));
+        using var http = JsonApi.Connect(node);
+        var api = new JsonApi(http, secret: null);
+        await SubmitAsync(api, "doc", "");
+        await api.MustAsync(
+            $"POST /v1/leases/{await LeaseAsync(api, "doc")}/children",
+            "{'name':'ocr','count':1,'jobs':[{'type':'t'}]}");
+        var listed = await RunAsync(node.Address, "job", "list", "-o", "json");
+        await File.WriteAllTextAsync(lines, listed.Out, TestContext.Current.CancellationToken);
+        var child = await RunAsync(node.Address, "job", "list", "--parent", "doc", "-o", "json");
+        var id = (string)JsonNode.Parse(child.Out)!["id"]!;
+        await node.Api.DeleteJobsAsync("doc");
+        await RunAsync(node.Address, "job", "get", id, "--wait");
+
+        var (code, outcomes) = await RecoverAsync(node, lines);
+
+        Assert.Equal(0, code);
+        Assert.Equivalent((string[])["doc created RECOVERED", $"{id} skipped IS_CHILD"], outcomes, strict: true);
     }
 
     [Fact]

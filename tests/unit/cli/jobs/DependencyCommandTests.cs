@@ -13,19 +13,19 @@ public sealed class DependencyCommandTests
     private FakeCall? _last;
 
     [Fact]
-    public async Task Submit_sends_the_parents()
+    public async Task Submit_sends_the_dependencies()
     {
         Respond(new SubmitJobsResponse { Results = { new SubmitResult { Submitted = new() } } });
 
-        await _terminal.RunAsync("job submit -t t --after a --after b --after-batch c --on-parent-failure run");
+        await _terminal.RunAsync("job submit -t t --after a --after b --after-batch c --on-dependency-failure run");
 
         Assert.Equal(
-            new Dependencies { Jobs = { "a", "b" }, Batches = { "c" }, OnFailure = ParentFailure.Run },
+            new Dependencies { Jobs = { "a", "b" }, Batches = { "c" }, OnFailure = DependencyFailure.Run },
             Assert.Single(_last!.Request<SubmitJobsRequest>().Jobs).After);
     }
 
     [Theory]
-    [InlineData("-t t --on-parent-failure run")]
+    [InlineData("-t t --on-dependency-failure run")]
     [InlineData("-t t --new-ids")]
     [InlineData("-t t --allow-duplicate-run")]
     [InlineData("--from - --allow-duplicate-run")]

@@ -110,16 +110,33 @@ public sealed class ListedJobTests
         Golden.Check(terminal.Error, data);
     }
 
-    private static async Task<string> ListAsync()
+    [Theory]
+    [InlineData("", 1, "b")]
+    [InlineData(" --new-ids --allow-duplicate-run", 0, "again-b")]
+    public async Task A_listed_child_is_not_submitted_as_an_independent_job(string options, int code, string id)
+    {
+        var lines = await ListAsync(new ChildOrigin { Parent = "b", Group = "ocr" });
+        var terminal = new Terminal { Input = lines };
+
+        var submitted = await SubmitAsync(terminal, $"job submit --from - -o json{options}", JobState.Cancelled, code);
+
+        Assert.Equal(id, Assert.Single(submitted).Id);
+        var report = JsonNode.Parse(terminal.Out.Split('\n')[0])!;
+        Assert.Equal(("a", "IS_CHILD"), ((string?)report["id"], (string?)report["reason"]));
+        Golden.Check((string)report["message"]!, "'b'|child_of");
+    }
+
+    private static async Task<string> ListAsync(ChildOrigin? originOfFirst = null)
     {
         var terminal = new Terminal();
-        terminal.Cluster.Serve = static _ => new ListJobsResponse
+        terminal.Cluster.Serve = _ => new ListJobsResponse
         {
             Jobs =
             {
-                new[] { Full, Plain }.Select(static spec => new Job
+                new[] { Full, Plain }.Select(spec => new Job
                 {
                     Namespace = "default", Spec = spec, DueAt = spec.Due, State = JobState.Scheduled,
+                    ChildOf = spec == Full ? originOfFirst : null,
                 }),
             },
         };
@@ -127,11 +144,13 @@ public sealed class ListedJobTests
         return terminal.Out;
     }
 
-    private static async Task<List<JobSpec>> SubmitAsync(
-        string lines, string command, JobState? present = JobState.Scheduled)
+    private static Task<List<JobSpec>> SubmitAsync(
+        string lines, string command, JobState? present = JobState.Scheduled) =>
+        SubmitAsync(new Terminal { Input = lines }, command, present, code: 0);
+
+    private static async Task<List<JobSpec>> SubmitAsync(Terminal terminal, string command, JobState? present, int code)
     {
         var submitted = new List<JobSpec>();
-        var terminal = new Terminal { Input = lines };
         terminal.Cluster.Serve = call =>
         {
             if (call.Method == "GetJob")
@@ -158,7 +177,7 @@ public sealed class ListedJobTests
                 },
             };
         };
-        Assert.True(await terminal.RunAsync(command) == 0, terminal.Error);
+        Assert.True(await terminal.RunAsync(command) == code, terminal.Error);
         return submitted;
     }
 }
