@@ -54,11 +54,13 @@ public sealed class JobTimeline
             yield return Wait(last, "Final attempt, if all earlier attempts fail");
         }
 
-        if (_job.State is JobState.Scheduled or JobState.Ready)
+        if (V1.FamilyDescriber.WaitsWithoutTimeout(_job.Proto))
         {
-            var due = _job.DueAt ?? _now;
-            var text = V1.FamilyDescriber.WaitsWithoutTimeout(_job.Proto) ? "Suspended, without a timeout"
-                : _job.IsSuspended ? "Suspended until this time at the latest"
+            yield return Wait(_now, "Suspended, without a timeout");
+        }
+        else if (_job is { State: JobState.Scheduled or JobState.Ready, DueAt: { } due })
+        {
+            var text = _job.IsSuspended ? "Suspended until this time at the latest"
                 : _job.WaitsFor.Count > 0 ? "Waiting for its dependencies"
                 : due <= _now ? "Waiting for a worker"
                 : _job.Attempts == 0 ? "Due"

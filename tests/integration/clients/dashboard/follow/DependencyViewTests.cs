@@ -10,7 +10,7 @@ public sealed class DependencyViewTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_parent_shows_its_step_and_it_and_its_dependent_link_to_each_other()
+    public async Task A_dependency_shows_its_step_and_it_and_its_dependent_link_to_each_other()
     {
         await using var node = await VirtualTimeDashboard.StartAsync();
         await node.Client.SubmitAsync(new JobRequest { Id = "render", Type = "t", Queue = "q" }, Stop);
@@ -26,10 +26,23 @@ public sealed class DependencyViewTests
         await new V1.WorkerService.WorkerServiceClient(node.Node.Connect()).SaveStateAsync(
             save, cancellationToken: Stop);
 
-        var parent = await node.ReadAsync("/jobs/render");
+        var page = await node.ReadAsync("/jobs/render");
 
-        Assert.Matches(@"Step images .*Saved state page-17", DashboardNode.TextOf(parent));
-        Assert.Contains("href=\"/jobs/publish\"", parent, StringComparison.Ordinal);
+        Assert.Matches(@"Step images .*Saved state page-17", DashboardNode.TextOf(page));
+        Assert.Contains("href=\"/jobs/publish\"", page, StringComparison.Ordinal);
         Assert.Contains("href=\"/jobs/render\"", await node.ReadAsync("/jobs/publish"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_blocked_dependent_is_not_listed_as_due_and_cannot_be_run_now()
+    {
+        await using var node = await VirtualTimeDashboard.StartAsync();
+        await node.Client.SubmitAsync(new JobRequest { Id = "render", Type = "t" }, Stop);
+        await node.Client.SubmitAsync(new JobRequest { Type = "t", After = WaitTargets.ForJobs("render") }, Stop);
+
+        var list = DashboardNode.TextOf(await node.ReadAsync("/jobs?state=scheduled"));
+
+        Assert.Contains("Waiting for dependencies", list, StringComparison.Ordinal);
+        Assert.DoesNotMatch("Due now|Run now", list);
     }
 }

@@ -63,6 +63,7 @@ internal sealed class VirtualTimeDashboard : IAsyncDisposable
             Queue = queue,
             Session = _sessions[queue],
             Worker = "w",
+            Capabilities = { "saved_state" },
             SessionTtl = Duration.FromTimeSpan(TimeSpan.FromHours(12)),
         };
         await Raft.Eventually.HoldsAsync(
