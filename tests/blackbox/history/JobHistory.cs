@@ -52,10 +52,11 @@ internal sealed class JobHistory(string id)
 
     public ChildOrigin? Origin => Final?.ChildOf;
 
-    /// <summary>Null if the job has another payload, or none is known.</summary>
-    public Script? Script => field ??= Spec.Payload.Span.StartsWith("{\"behaviors\""u8)
-        ? Script.Parse(Spec.Payload.Span)
-        : null;
+    /// <summary>Null if the job has another payload. A child's script is part of its parent's.</summary>
+    public Script? Script => field ??= Parent is not null
+        ? Parent.Stages.Where((_, index) => Stage.NameOf(index) == Origin!.Group)
+            .Select(group => group.Children?.ElementAtOrDefault(Origin!.Index)).SingleOrDefault()
+        : Spec.Payload.Span.StartsWith("{\"behaviors\""u8) ? Script.Parse(Spec.Payload.Span) : null;
 
     public Stage[] Stages => Script?.Stages ?? [];
 

@@ -5,6 +5,8 @@ namespace Sched.Tests.BlackBox;
 /// <summary>The children that exist, and the outcomes that their parent receives.</summary>
 internal static class ChildRules
 {
+    private const int MaxRetainedPayloadBytes = 1_024;
+
     // Some clients report times in whole milliseconds.
     private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(1);
 
@@ -18,9 +20,13 @@ internal static class ChildRules
         var different =
             from parent in seen.Jobs
             from child in parent.Children
-            where !IsInScript(child, parent) || child.Key != parent.Key
-                || (parent.Final is { Deleted: false } final && child.Spec.Priority != final.Spec.Priority)
-            select new Finding($"{child.Id} is not the child that {parent.Id} has submitted.", parent, child);
+            let difference = !IsInScript(child) ? "a payload that is not in the script of"
+                : child.Key != parent.Key ? "another key than"
+                : parent.Final is { Deleted: false } final && child.Spec.Priority != final.Spec.Priority
+                    ? "another priority than"
+                : null
+            where difference is not null
+            select new Finding($"The child {child.Id} has {difference} {parent.Id}.", parent, child);
         return repeated.Concat(different);
     }
 
@@ -59,9 +65,10 @@ internal static class ChildRules
     private static bool CanRunAgain(JobHistory job) =>
         (job.IsUnfinished || job.IsFailed) && job.FinalRead == job.Reads[^1];
 
-    private static bool IsInScript(JobHistory child, JobHistory parent) => parent.Stages.Index().Any(stage =>
-        Stage.NameOf(stage.Index) == child.Origin!.Group
-        && stage.Item.Children?.ElementAtOrDefault(child.Origin.Index)?.ToPayload() == child.Script?.ToPayload());
+    private static bool IsInScript(JobHistory child) => child.Script?.ToPayload() is { } payload
+        && (child.Spec.Payload.IsEmpty
+            ? payload.Length > MaxRetainedPayloadBytes
+            : Script.Parse(child.Spec.Payload.Span).ToPayload() == payload);
 
     private static bool AreExplained(JobHistory parent, int stage, HandlerRun run, StageRun call)
     {

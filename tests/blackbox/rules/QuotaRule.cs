@@ -48,7 +48,10 @@ internal static class QuotaRule
         Script[] children = [.. job.Stages.SelectMany(static stage => stage.Children ?? [])];
         var waits = (job.Spec.After is { } after ? after.Jobs.Count + after.Batches.Count : 0)
             + (job.Runs.Count > 0 ? 1 + children.Length + job.Stages.Sum(static each => each.Targets?.Length ?? 0) : 0);
-        return RoundedUp(job.Spec.CalculateSize()) + (MaxWaitBytes * waits)
+
+        // A finished child may no longer show its payload.
+        var size = job.Spec.CalculateSize() + (job.Spec.Payload.IsEmpty ? job.Script?.ToPayload().Length ?? 0 : 0);
+        return RoundedUp(size) + (MaxWaitBytes * waits)
             + children.Sum(static child => RoundedUp(child.ToPayload().Length + MaxMetadataBytes));
 
         // A size is rounded up to a power of two.

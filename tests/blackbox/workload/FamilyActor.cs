@@ -11,6 +11,8 @@ internal sealed class FamilyActor(Application app, JobGenerator generator)
     // Outlasts a round and its final reads, but not the jump to the next round.
     private const int HourMs = 3_600_000;
 
+    private const int CrowdingFamilies = 4;
+
     // Enough to reach either quota.
     private const int MaxFillers = 32;
     private const int FillerBytes = 4_000;
@@ -21,20 +23,13 @@ internal sealed class FamilyActor(Application app, JobGenerator generator)
 
     public async Task RunAsync()
     {
-        // These families start during the round and after it, when the namespace would no longer accept them.
-        for (var i = 0; HasQuota && i < 4; i++)
-        {
-            await SubmitAsync(_families.NewNestedScript(), delayMs: 1 + (i / 2 * app.Random.Next(8_000)));
-        }
-
         for (; app.IsBusy; await app.PauseAsync(500, 3_000))
         {
+            await CrowdAsync(app.Random.Next(1_000, 4_000));
             await (app.OneIn(3) ? InterruptAsync() : RepairAsync());
-            await FillAsync(app.Random.Next(1_000, 4_000));
         }
 
-        await SubmitAsync(_families.NewNestedScript(), delayMs: 1_000);
-        await FillAsync(HourMs);
+        await CrowdAsync(HourMs);
     }
 
     // Only a cancellation ends the delayed grandchildren before the final reads.
@@ -65,8 +60,14 @@ internal sealed class FamilyActor(Application app, JobGenerator generator)
         }
     }
 
-    private async Task FillAsync(int delayMs)
+    // Submits families that start together, and meanwhile fills the namespace with jobs that are due after a delay.
+    private async Task CrowdAsync(int delayMs)
     {
+        for (var i = 0; HasQuota && i < CrowdingFamilies; i++)
+        {
+            await SubmitAsync(_families.NewNestedScript(), delayMs: 700);
+        }
+
         var success = new Behavior(nameof(HandlerOutcome.Success), 0);
         var filler = new Script([success]) { Padding = app.Quotas?.Bytes > 0 ? new string('x', FillerBytes) : null };
         for (var i = 0; HasQuota && i < MaxFillers; i++)

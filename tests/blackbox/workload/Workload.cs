@@ -33,7 +33,7 @@ internal sealed class Workload
         _app.Quotas = !_app.Has(Feature.Quotas) ? null : _app.Random.Next(5) switch
         {
             0 => new NamespaceLimits { Submits = 3 },
-            < 3 => new NamespaceLimits { Jobs = _app.Random.Next(4, 30) },
+            < 3 => new NamespaceLimits { Jobs = _app.Random.Next(4, _app.Has(Feature.Families) ? 16 : 30) },
             _ => new NamespaceLimits { Bytes = _app.Random.Next(64, 128) * 1_024 },
         };
         await _app.RequireAsync<PutNamespaceResponse>(

@@ -36,9 +36,7 @@ internal sealed class FactReader(JobEngine engine, Counts counts)
                     break;
                 case RequeueJobs requeue:
                     Add(facts, requeue.Namespace, requeue.Jobs, results[i]);
-                    facts.AddRange(results[i].Items
-                        .Where(result => result.State == RunState.Ready || IsReopened(result))
-                        .Select(static result => new RunRequeued(result.RunSeq)));
+                    facts.AddRange(results[i].Items.Where(IsRequeued).Select(item => new RunRequeued(item.RunSeq)));
                     break;
                 case RescheduleJobs change:
                     var dueMs = change.DueIsDelay ? clockMs + change.DueMs : change.DueMs;
@@ -196,8 +194,9 @@ internal sealed class FactReader(JobEngine engine, Counts counts)
         }
     }
 
-    private bool IsReopened(ItemResult requeue) => requeue.Code == ResultCode.Done
-        && engine.Families.ListGroups(requeue.RunSeq).Any(static group => group.Stage == GroupStage.Requeuing);
+    // A parent whose group is reopened waits for its children instead of becoming ready.
+    private bool IsRequeued(ItemResult item) => item.State == RunState.Ready || (item.Code == ResultCode.Done
+        && engine.Families.ListGroups(item.RunSeq).Any(static group => group.Stage == GroupStage.Requeuing));
 
     private void Add(List<Fact> facts, ExpireSession expire, Result result, int level)
     {
