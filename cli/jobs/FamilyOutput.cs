@@ -86,10 +86,15 @@ internal static class FamilyOutput
         var waiting = job.Children.LastOrDefault(static group => group.WaitReason.Length > 0);
         var hasFailures = job.Children.SelectMany(static group => group.States)
             .Any(static each => each.State is JobState.Dead or JobState.Unknown or JobState.Expired);
+
+        // The handler has accepted these outcomes, so a requeue would get them again.
+        var needsStartOver = job is { State: JobState.Dead, Children: [.., { Uncaught: false }] } && hasFailures;
+        var startOver = context.CommandLine(context.Namespace, ["job", "requeue", job.Spec.Id, "--start-over"]);
         return
         [
             ("waiting child", waiting?.WaitReason ?? ""),
             ("requeue", FamilyDescriber.ExplainRequeue(job).Replace(". ", ".\n", StringComparison.Ordinal)),
+            ("rerun children", needsStartOver ? $"Only by starting over, which repeats all steps: {startOver}" : ""),
             ("list failures", hasFailures ? List("--failed") : ""),
             ("list family", List()),
         ];

@@ -199,7 +199,7 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
         {
             var item = items[i];
             var existing = RefersToExistingJob(item) ? existingJobs![item.RunSeq] : null;
-            SetResult(positions[i], in item, existing, applied.GetLogIndex(i));
+            SetResult(positions[i], in item, existing, applied.FindLogIndexOfItem(i));
         }
     }
 

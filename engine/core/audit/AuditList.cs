@@ -7,7 +7,7 @@ namespace Sched.Engine;
 internal sealed class AuditList(ApplyContext entry, int maxRows)
 {
     // No namespace has these names.
-    private const string AdministrationGroup = "";
+    private const string AdministrationGroup = "/administration";
     private const string SettingsGroup = "/settings";
     private const string AuthFailuresGroup = "/failures";
 
@@ -67,7 +67,7 @@ internal sealed class AuditList(ApplyContext entry, int maxRows)
             AdministrationGroup,
         AuditAction.ChangeSetting => SettingsGroup,
         AuditAction.AuthFailed => AuthFailuresGroup,
-        _ => row.Namespace,
+        _ => row.Namespace.Length == 0 ? AdministrationGroup : row.Namespace,
     };
 
     private int FindEvicted()

@@ -143,7 +143,8 @@ internal sealed class AdmissionHandler(
         var keptReferences = rows.Sum(row => row.GroupReferenceCount + waits.CountSuspensionReferences(row.RunSeq));
         var (lacksRow, lacksReferences) = (LacksRow(claim), LacksReferences(claim));
         if ((lacksRow && !stateReserve.CanBorrow(ns, limits.SavedStates, rows.Length))
-            || (lacksReferences && !referenceReserve.CanBorrow(ns, limits.WaitReferences, keptReferences)))
+            || (lacksReferences && !referenceReserve.CanBorrow(ns, limits.WaitReferences, keptReferences))
+            || (claim.Need.Jobs > 0 && !precedence.TryStayBelowCeiling(queues.GetNamespace(ns), claim.Need)))
         {
             return false;
         }

@@ -5,6 +5,7 @@ internal sealed class PrecedenceTable(ApplyContext entry) : ISnapshotPart
 {
     private readonly SortedDictionary<uint, PrecedenceView> _rows = [];
     private readonly SortedSet<(long SteadyMs, uint Namespace)> _expiries = [];
+    private readonly SortedDictionary<long, Baseline> _baselines = [];
 
     /// <summary>
     /// When the next job loses its precedence, in cluster time; <see cref="long.MaxValue"/> for never.
@@ -17,6 +18,28 @@ internal sealed class PrecedenceTable(ApplyContext entry) : ISnapshotPart
 
     /// <summary>Whether no job has precedence, or a job on this path has.</summary>
     public bool IsAvailableTo(uint ns, long[] path) => !HasHolder(ns) || path.Contains(_rows[ns].HolderSeq);
+
+    /// <summary>
+    /// Whether children keep their namespace within one quota above its baseline, or above the margin. An outdated
+    /// baseline is replaced with the current usage, so a namespace cannot get stuck, but grows by at most one quota
+    /// per timeout. Follow-ups and abandoned children would otherwise let one holder after another add to it.
+    /// </summary>
+    public bool TryStayBelowCeiling(NamespaceState ns, CapacityNeed need)
+    {
+        if (_baselines.TryGetValue(ns.Number, out var old)
+            && entry.SteadyMs - old.SteadyMs < Limits.PrecedenceTimeoutMs)
+        {
+            return Fits(ns.UsedQuotaJobs + need.Jobs, old.Jobs, ns.Quotas.Jobs)
+                && Fits(ns.PayloadBytes + need.Bytes, old.Bytes, ns.Quotas.PayloadBytes);
+        }
+
+        var baseline = new Baseline(ns.Number, entry.SteadyMs, ns.UsedQuotaJobs, ns.PayloadBytes);
+        _baselines[ns.Number] = baseline;
+        entry.XorIntoStateHash((old.Namespace == 0 ? 0 : old.ComputeStateHash()) ^ baseline.ComputeStateHash());
+        return true;
+
+        static bool Fits(long usage, long baseline, long quota) => usage - quota <= Math.Max(baseline, 3 * quota / 2);
+    }
 
     public void Grant(uint ns, long seq)
     {
@@ -65,8 +88,13 @@ internal sealed class PrecedenceTable(ApplyContext entry) : ISnapshotPart
         return true;
     }
 
-    public void SerializeFields(ref SnapshotFields fields) =>
+    public void SerializeFields(ref SnapshotFields fields)
+    {
         fields.SerializeList(_rows.Values, new PrecedenceView(0, [], []), PrecedenceView.Serialize, Add);
+        fields.SerializeList<Baseline>(
+            _baselines.Values, default, static (ref fields, each) => fields.Serialize(each),
+            each => _baselines.Add(each.Namespace, each));
+    }
 
     private void Remove(PrecedenceView row, long seq)
     {
@@ -102,5 +130,12 @@ internal sealed class PrecedenceTable(ApplyContext entry) : ISnapshotPart
         {
             _expiries.Add((row.ExpiresSteadyMs, row.NamespaceNumber));
         }
+    }
+
+    // A namespace's jobs, and the bytes of its live jobs, when precedence admitted children. Saved states and results
+    // are left out, because they grow without an admission.
+    private readonly record struct Baseline(long Namespace, long SteadyMs, long Jobs, long Bytes)
+    {
+        public ulong ComputeStateHash() => HashMixer.CombineAll(Namespace, SteadyMs, Jobs, Bytes);
     }
 }

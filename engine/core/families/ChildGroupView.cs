@@ -37,7 +37,7 @@ public sealed record ChildGroupView(
     /// <summary>The index of the first child of the next <see cref="ChildStep"/>.</summary>
     public int StepIndex { get; init; }
 
-    /// <summary>When requeued children are due, if the parent's requeue had a later due time; otherwise 0.</summary>
+    /// <summary>When the requeued children and their parent are due, if that was not at once; otherwise 0.</summary>
     public long RequeueDueMs { get; init; }
 
     /// <summary>The <see cref="Restrictions.LacksCommandRole"/> of the caller that has requeued the parent.</summary>

@@ -167,7 +167,7 @@ internal sealed class ChildrenHandler(
         if (savedStates.Find(group.ParentSeq) is { } parent && parent.AwaitedGroup == group.Number)
         {
             savedStates.Put(parent with { AwaitedGroup = 0 });
-            transitions.Resume(slot);
+            transitions.Resume(slot, group.RequeueDueMs);
         }
     }
 }

@@ -33,9 +33,11 @@ internal sealed partial class FamilyTable(
             && (group.Stage == GroupStage.Cancelling || (group.IsAttached && IsBeingCancelled(group.ParentSeq))));
 
     /// <summary>
-    /// Whether a failed child must not be requeued, because its parent has moved past it or given it up.
+    /// Whether a failed child must not be requeued, because an ancestor has moved past it or given it up.
     /// </summary>
-    public bool IsLeftBehind(long seq) => FindGroupOf(seq) is { Stage: GroupStage.Passed } || IsBeingCancelled(seq);
+    public bool IsLeftBehind(long seq) => IsBeingCancelled(seq)
+        || (FindGroupOf(seq) is { } group
+            && (group.Stage == GroupStage.Passed || (!runs.IsLive(group.ParentSeq) && IsLeftBehind(group.ParentSeq))));
 
     public bool HasChildren(long seq) => savedStates.Find(seq) is { HasChildren: true };
 

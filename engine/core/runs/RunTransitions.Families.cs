@@ -35,11 +35,16 @@ internal sealed partial class RunTransitions
         }
     }
 
-    /// <summary>Makes a parked run ready, and restarts its maximum age.</summary>
-    public void Resume(int slot)
+    /// <summary>Makes a parked run due, no earlier than the given time, and restarts its maximum age.</summary>
+    public void Resume(int slot, long dueMs = 0)
     {
+        var seq = runs[slot].Seq;
         RestartAge(slot, entry.ClockMs);
-        Wake(slot, 0);
+        Wake(slot, Math.Max(0, dueMs - entry.ClockMs));
+        if (dueMs > entry.ClockMs && runs.IsLive(seq))
+        {
+            RestartAge(slot, dueMs);
+        }
     }
 
     private void RestartAge(int slot, long fromMs)

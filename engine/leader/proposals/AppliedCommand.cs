@@ -11,7 +11,7 @@ public sealed record AppliedCommand(Result Result, long LogIndex, long ClockMs)
     internal IReadOnlyList<(int EndItem, long LogIndex)> Parts { private get; init; } = [];
 
     /// <summary>The index of the log entry that applied an item.</summary>
-    public long GetLogIndex(int item)
+    public long FindLogIndexOfItem(int item)
     {
         for (var i = 0; i < Parts.Count; i++)
         {

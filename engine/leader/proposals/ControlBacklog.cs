@@ -1,5 +1,4 @@
 using System.Collections;
-using Sched.Engine;
 using Sched.Wire.Format;
 
 namespace Sched.Leader;

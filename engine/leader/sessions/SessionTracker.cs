@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Sched.Engine;
 using Sched.Engine.Applier;
-using Sched.Wire.Format;
 
 namespace Sched.Leader;
 

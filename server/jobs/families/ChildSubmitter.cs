@@ -82,7 +82,7 @@ internal sealed class ChildSubmitter(
         };
         await Children.ValidateAsync(fields, i => new JobLineage(id, request.Name, firstIndex + i, ancestors));
         ThrowIfAny(i => ChildRequests.ValidateChild(fields[i], jobs[i])
-            | (ExplainInheritedHeaders(fields[i], i) ?? Children[i].Error));
+            | (ExplainInheritedHeaders(fields[i], i) ?? Children[i].Error ?? ValidateDueTime(Children.Specs[i])));
         var ids = node.Host.Read(engine => Positions.ConvertAll(
             i => engine.Families.CreateChildId(parent.Seq, request.Name, firstIndex + i)));
         Positions.ForEach(i => Children.Specs[i] = Children.Specs[i] with
@@ -94,6 +94,12 @@ internal sealed class ChildSubmitter(
             },
         });
     }
+
+    // The engine would find this only after it has created the earlier children.
+    private ApiError? ValidateDueTime(NewJob child) =>
+        child.DueMs + (child.DueIsDelay ? node.Runtime.NowMs : 0) > Engine.Limits.MaxDueMs
+            ? FromResultCode(ResultCode.DueOutOfRange, "")
+            : null;
 
     private ApiError? ExplainInheritedHeaders(string field, int position) =>
         !Children.IsOpen(position) && FieldRules.CheckMap(GetOwnSpec(position).Headers) is null

@@ -58,6 +58,7 @@ internal sealed class FamilyReader(Replica node)
                 continue;
             }
 
+            await HideDeletedErrorsAsync(failures);
             group.Failures.Add(await FilterVisibleAsync(failures, caller));
             group.WaitReason = waitingSeq == 0 ? "" : await explainAsync(waitingSeq);
             message.Children.Add(group);
@@ -146,6 +147,18 @@ internal sealed class FamilyReader(Replica node)
         RunState.Cancelled => "It was cancelled.",
         _ => "",
     };
+
+    // The group keeps a deleted child's error only for the parent's handler, whose outcomes must not change.
+    private async Task HideDeletedErrorsAsync((long Seq, FailedChild Child)[] failures)
+    {
+        var outcomes = failures.Length == 0
+            ? []
+            : await node.RecordReader.ReadOutcomesAsync(Array.ConvertAll(failures, static each => each.Seq));
+        foreach (var ((_, child), _) in failures.Zip(outcomes).Where(static each => each.Second.IsDeleted))
+        {
+            child.Error = "";
+        }
+    }
 
     private async Task<IEnumerable<FailedChild>> FilterVisibleAsync(
         (long Seq, FailedChild Child)[] failures, Caller caller)

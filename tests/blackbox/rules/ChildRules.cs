@@ -74,9 +74,9 @@ internal static class ChildRules
     {
         var children = parent.Children.Where(child => child.Origin!.Group == Stage.NameOf(stage))
             .ToLookup(static child => child.Origin!.Index);
-        var indexes = Enumerable.Range(0, parent.Stages[stage].Children!.Length);
+        var indexes = Enumerable.Range(0, parent.Stages[stage].Children!.Length).ToList();
         return call.Values is { } results
-            ? results.Length == indexes.Count() && indexes.All(i => children[i].Any(child => Has(child, results[i])))
+            ? results.Length == indexes.Count && indexes.All(i => children[i].Any(child => Has(child, results[i])))
             : indexes.All(i => children[i].Any(child => MayHaveFinishedBy(child, run.End)))
                 && indexes.Any(i => children[i].Any(child => Has(child, 0)));
 

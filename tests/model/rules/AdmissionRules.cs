@@ -44,7 +44,8 @@ internal sealed class AdmissionRules(ModelState state)
         var borrows = !FitsShares(claim, rows: run.Saved is null ? 1 : 0, claim.Need.References);
         if (borrows || !FitsMargin(claim))
         {
-            if (!precedence.IsAvailableTo(claim.Path) || (borrows && _loans.Count > 0 && !isAdmittedByEngine))
+            if (!precedence.IsAvailableTo(claim.Path) || (borrows && _loans.Count > 0 && !isAdmittedByEngine)
+                || (claim.Need.Jobs > 0 && !StaysBelowCeiling(claim)))
             {
                 return false;
             }
@@ -106,6 +107,21 @@ internal sealed class AdmissionRules(ModelState state)
         var (jobs, bytes) = space.UsageOf(state);
         return (need.Jobs == 0 || jobs + need.Jobs <= 1.5m * space.Limits.Jobs)
             && (need.Bytes == 0 || bytes + need.Bytes <= 1.5m * space.Limits.PayloadBytes);
+    }
+
+    private bool StaysBelowCeiling(ModelClaim claim)
+    {
+        var (space, need) = (claim.Run.Queue.Space, claim.Need);
+        var (jobs, bytes) = (space.UsageOf(state).Jobs, space.LiveBytesOf(state));
+        if (space.Precedence.Baseline is not { } old || state.SteadyMs - old.SteadyMs >= ModelPrecedence.TimeoutMs)
+        {
+            space.Precedence.Baseline = (state.SteadyMs, jobs, bytes);
+            return true;
+        }
+
+        var (maxJobs, maxBytes) = (space.Limits.Jobs, space.Limits.PayloadBytes);
+        return jobs + need.Jobs <= Math.Max(old.Jobs, 1.5m * maxJobs) + maxJobs
+            && bytes + need.Bytes <= Math.Max(old.Bytes, 1.5m * maxBytes) + maxBytes;
     }
 
     private bool FitsShares(ModelClaim claim, int rows, long references)

@@ -169,8 +169,7 @@ internal sealed class ChangeRules(ModelState state)
             return ResultCode.AlreadyFinished;
         }
 
-        if ((run.State == RunState.Unknown && !acceptsDoubleRun) || run.Group?.Stage == GroupStage.Passed
-            || run.IsBeingCancelled)
+        if ((run.State == RunState.Unknown && !acceptsDoubleRun) || run.IsPassed || run.IsBeingCancelled)
         {
             return ResultCode.InvalidState;
         }

@@ -192,7 +192,7 @@ internal sealed class ChildrenRules(
         if (group.Parent.Saved!.AwaitedGroup == group)
         {
             group.Parent.Saved.AwaitedGroup = null;
-            _moves.Resume(group.Parent);
+            _moves.Resume(group.Parent, group.Reopening.DueMs);
         }
     }
 

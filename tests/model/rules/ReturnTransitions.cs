@@ -156,10 +156,11 @@ internal sealed class ReturnTransitions(ModelState state)
     public void Park(ModelRun run) => Suspend(run, ModelRun.HeldMs - state.ClockMs);
 
     /// <summary>Ends a wait for children or capacity, which does not count toward the run's maximum age.</summary>
-    public void Resume(ModelRun run)
+    public void Resume(ModelRun run, long dueMs = 0)
     {
         run.FirstDueMs = state.ClockMs;
-        Return(run);
+        Wake(run, dueMs - state.ClockMs);
+        run.FirstDueMs = Math.Max(dueMs, state.ClockMs);
     }
 
     /// <summary>Ends a suspension before its timeout.</summary>

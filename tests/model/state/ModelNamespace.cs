@@ -128,6 +128,9 @@ internal sealed class ModelNamespace(string name)
             : ResultCode.Done;
     }
 
+    public long LiveBytesOf(ModelState state) =>
+        state.Runs.Values.Where(run => run.IsLive && run.Queue.Namespace == Name).Sum(static run => BytesOf(run.Spec));
+
     /// <summary>What counts toward the job and byte quotas.</summary>
     public (long Jobs, long Bytes) UsageOf(ModelState state)
     {

@@ -3,7 +3,7 @@ namespace Sched.Tests.Model;
 /// <summary>The jobs of a namespace that have precedence, get it back from a descendant, or have lost it.</summary>
 internal sealed class ModelPrecedence
 {
-    private const long TimeoutMs = 600_000;
+    public const long TimeoutMs = 600_000;
 
     private readonly Dictionary<ModelRun, long> _activeMs = [];
 
@@ -11,6 +11,9 @@ internal sealed class ModelPrecedence
     public List<ModelRun> Holders { get; } = [];
 
     public List<ModelRun> Lapsed { get; } = [];
+
+    /// <summary>The namespace's usage when its ceiling was last set.</summary>
+    public (long SteadyMs, long Jobs, long Bytes)? Baseline { get; set; }
 
     public bool IsAvailableTo(ModelRun[] path) => Holders.Count == 0 || path.Contains(Holders[^1]);
 

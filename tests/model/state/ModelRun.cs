@@ -213,6 +213,9 @@ internal sealed class ModelRun
     /// <summary>The run's ancestors from the root, and then the run.</summary>
     public ModelRun[] Path => Saved?.Path ?? [.. Parent?.Path ?? [], this];
 
+    /// <summary>Whether its parent has moved past it, or an ancestor has moved past its dead parent.</summary>
+    public bool IsPassed => Group?.Stage == GroupStage.Passed || Parent is { IsLive: false, IsPassed: true };
+
     public bool IsBeingCancelled =>
         IsCancelling || Group?.Stage == GroupStage.Cancelling || Parent is { IsBeingCancelled: true };
 

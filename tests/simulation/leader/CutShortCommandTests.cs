@@ -113,7 +113,7 @@ public sealed class CutShortCommandTests : IDisposable
                from item in pair.Second.Items
                select entry.Index,
         ];
-        Assert.Equal(expected, Enumerable.Range(0, Count).Select(applied!.GetLogIndex));
+        Assert.Equal(expected, Enumerable.Range(0, Count).Select(applied!.FindLogIndexOfItem));
     }
 
     [Fact]

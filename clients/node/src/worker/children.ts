@@ -13,7 +13,15 @@ const MAX_LISTED_FAILURES = 10;
 // With its other fields, a request stays within 512 KiB, which proxies commonly accept.
 const MAX_PAGE_BYTES = 511 << 10;
 
-const PERMANENT = ["CHILDREN_CHANGED", "FAMILY_TOO_LARGE", "DEPENDENCY_CYCLE", "INVALID_FIELD", "INVALID_STATE"];
+const PERMANENT = [
+  "CHILDREN_CHANGED",
+  "FAMILY_TOO_LARGE",
+  "DEPENDENCY_CYCLE",
+  "INVALID_FIELD",
+  "INVALID_STATE",
+  "PAYLOAD_TOO_LARGE",
+  "DUE_OUT_OF_RANGE",
+];
 
 /** Submits one group of children that the guard has admitted, and reads their outcomes. */
 export class GroupRunner {

@@ -204,7 +204,8 @@ internal sealed class ChildGroupCall
         or ErrorReasons.DependencyCycle
         or ErrorReasons.InvalidField
         or ErrorReasons.InvalidState
-        or ErrorReasons.PayloadTooLarge;
+        or ErrorReasons.PayloadTooLarge
+        or ErrorReasons.DueOutOfRange;
 
     // A proxy's rejection has no reason. gRPC reports an HTTP status only in its message.
     private static bool IsTooLarge(SchedException error) =>

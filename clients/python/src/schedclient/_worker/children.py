@@ -29,7 +29,15 @@ MAX_LISTED_FAILURES = 10
 # With its other fields, a request stays within 512 KiB, which proxies commonly accept.
 MAX_PAGE_BYTES = 511 << 10
 
-PERMANENT_REASONS = ("CHILDREN_CHANGED", "FAMILY_TOO_LARGE", "DEPENDENCY_CYCLE", "INVALID_FIELD", "INVALID_STATE")
+PERMANENT_REASONS = (
+    "CHILDREN_CHANGED",
+    "FAMILY_TOO_LARGE",
+    "DEPENDENCY_CYCLE",
+    "INVALID_FIELD",
+    "INVALID_STATE",
+    "PAYLOAD_TOO_LARGE",
+    "DUE_OUT_OF_RANGE",
+)
 
 
 class GroupRunner:

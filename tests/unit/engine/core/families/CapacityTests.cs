@@ -123,6 +123,22 @@ public sealed class CapacityTests : IDisposable
     }
 
     [Fact]
+    public void Parents_that_abandon_their_children_add_at_most_one_quota_per_timeout()
+    {
+        Assert.Equal(ResultCode.ChildrenMissing, _cluster.RunGroup(_roots[0], Quota).Code);
+        Assert.All(Enumerable.Range(0, Quota - 1), index =>
+            Assert.Equal(ResultCode.Done, _cluster.SubmitChild(_roots[0], index, Job("")).Code));
+        Finish(_roots[0]);
+
+        WaitForCapacity(_roots[1], Quota);
+        _cluster.Advance(Limits.PrecedenceTimeoutMs - 1);
+        Assert.Equal(RunState.Scheduled, _cluster.GetState(2));
+        _cluster.Advance(1);
+
+        Assert.Equal((2, RunState.Ready), (Precedence.HolderSeq, _cluster.GetState(2)));
+    }
+
+    [Fact]
     public void An_idle_family_loses_its_precedence_after_a_time_that_doubles()
     {
         var children = _cluster.AwaitChildren(_roots[0], Margin + 1);

@@ -53,6 +53,34 @@ public sealed class ReopenedGroupTests : IDisposable
     }
 
     [Fact]
+    public void A_rescheduled_parent_waits_for_its_time_even_if_no_child_is_requeued()
+    {
+        const long DelayMs = 60_000;
+        _cluster.CancelJob(FailFamily());
+
+        _cluster.Apply(new RescheduleJobs(Namespace, _cluster.ReadIds(Parent), DelayMs, DueIsDelay: true, false));
+        _cluster.ApplyAllSteps();
+
+        _cluster.Advance(DelayMs - 1);
+        Assert.Equal(RunState.Scheduled, _cluster.GetState(Parent));
+        _cluster.Advance(1);
+        Assert.Equal(RunState.Ready, _cluster.GetState(Parent));
+    }
+
+    [Fact]
+    public void A_grandchild_is_not_requeued_once_the_root_has_moved_past_its_dead_parent()
+    {
+        var child = _cluster.AwaitChildren(_cluster.StartJob(), 1)[0];
+        var grandchild = _cluster.AwaitChildren(_cluster.LeaseJob(child), 1)[0];
+        _cluster.RunJobs(AckType.Fail, grandchild);
+        _cluster.FailUncaught(child);
+
+        _cluster.SaveText(_cluster.LeaseJob(Parent));
+
+        Assert.Equal(ResultCode.InvalidState, _cluster.RequeueJob(grandchild).Code);
+    }
+
+    [Fact]
     public void A_requeued_child_reopens_its_own_group()
     {
         var child = _cluster.AwaitChildren(_cluster.StartJob(), 1)[0];
