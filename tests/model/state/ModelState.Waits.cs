@@ -72,6 +72,7 @@ internal sealed partial class ModelState
     private void NoteFinishForWaits(ModelRun run)
     {
         ReportStatus(run);
+        NoteFinishForFamily(run);
         if (!run.KeepsPayload)
         {
             Forget(run);

@@ -344,7 +344,6 @@ internal sealed partial class ModelState
             : failed;
         (run.End, run.Detail, run.ReplacedBy) = (end, detail, replacedBy?.Seq ?? 0);
         Finished.Add(run);
-        NoteFinishForFamily(run);
         NoteFinishForWaits(run);
         if (run.Queue.IsNamespaceDeleted || opened is not null)
         {

@@ -64,8 +64,7 @@ internal sealed class FamilyChecks(JobEngine engine, ModelState state)
         }
 
         var parent = engine.Families.FindGroupOfChild(run.Seq)?.ParentSeq;
-        var wait = engine.Runs.Find(run.Seq)?.FamilyWait ?? FamilyWait.None;
-        Require((run.Seq, parent, wait), (run.Seq, run.Parent?.Seq, state.FamilyWaitOf(run)), "a parent and a wait");
+        Require((run.Seq, parent), (run.Seq, run.Parent?.Seq), "a run and its parent");
     }
 
     private void CheckNamespace(ModelNamespace space)

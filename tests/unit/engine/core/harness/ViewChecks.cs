@@ -110,6 +110,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && live.LeaseToken == run.Token
             && live.LeasedAtMs == run.LeasedMs
             && live.IsCancelling == run.IsCancelling
+            && live.FamilyWait == state.FamilyWaitOf(run)
             && live.SessionNumber == run.Holder
             && live.LastAttemptToken == run.History.LastOrDefault().Token
             && live.QueueNumber == (run.Queue.Number ?? live.QueueNumber)
