@@ -36,7 +36,7 @@ internal sealed class FactReader(JobEngine engine, Counts counts)
                     break;
                 case RequeueJobs requeue:
                     Add(facts, requeue.Namespace, requeue.Jobs, results[i]);
-                    facts.AddRange(results[i].Items.Where(IsRequeued).Select(item => new RunRequeued(item.RunSeq)));
+                    facts.AddRange(results[i].Items.Where(IsRequeued).Select(static it => new RunRequeued(it.RunSeq)));
                     break;
                 case RescheduleJobs change:
                     var dueMs = change.DueIsDelay ? clockMs + change.DueMs : change.DueMs;

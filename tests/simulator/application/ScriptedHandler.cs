@@ -77,7 +77,7 @@ internal sealed class ScriptedHandler
                 return outcome == HandlerOutcome.Success ? "" : throw new TimeoutException();
             });
         }
-        catch (TimeoutException)
+        catch (TimeoutException) when (outcome != HandlerOutcome.Success)
         {
             // The step stays unfinished, so that the next attempt receives its cursor.
         }
