@@ -35,18 +35,7 @@ internal sealed partial class HandlerScope(
         try
         {
             var services = scope.ServiceProvider;
-            if (job.BatchName.Length > 0)
-            {
-                JobContextBatchExtensions.Give(
-                    job, services.GetRequiredService<JobClient>().BatchOf(job.BatchName, writer: job.Id));
-            }
-
-            AmbientJobFactory.Use(factory);
-            if (!job.PredecessorResult.IsEmpty)
-            {
-                AmbientJobFactory.Give(job, factory);
-            }
-
+            ConnectExtensions(job, services);
             var unsaved = UnsavedOperations.BeginTracking();
             job.AddSaveCheck(unsaved.ThrowIfAny);
             var handling = await RunMiddlewareAsync(entry, job, services, cancellationToken);
@@ -92,6 +81,22 @@ internal sealed partial class HandlerScope(
         finally
         {
             await EndAsync(scope, job);
+        }
+    }
+
+    // Gives the context's extension methods what they need from the application.
+    private void ConnectExtensions(JobContext job, IServiceProvider services)
+    {
+        if (job.BatchName.Length > 0)
+        {
+            JobContextBatchExtensions.Give(
+                job, services.GetRequiredService<JobClient>().BatchOf(job.BatchName, writer: job.Id));
+        }
+
+        AmbientJobFactory.Use(factory);
+        if (!job.PredecessorResult.IsEmpty)
+        {
+            AmbientJobFactory.Give(job, factory);
         }
     }
 

@@ -14,7 +14,15 @@ internal static class IdleDetector
         && engine.History.ListPendingFollowUps(1).Count == 0
         && engine.SchedulePlanning.ListUnplanned(1, except: null, unarmedOnly: false, maxBytes: 1).Count == 0
         && engine.BulkOperations.RetainedOperations.All(static change => change.State != BulkState.Running)
+        && !HasChildSteps(engine)
         && !engine.Sessions.OpenSessionNumbers.Any(session => GetsJobs(engine, session, nowMs));
+
+    // Whether the leader is still cancelling or requeuing children.
+    private static bool HasChildSteps(JobEngine engine)
+    {
+        var lastNamespace = 0u;
+        return engine.Families.ListSteps(ref lastNamespace).Count > 0;
+    }
 
     // Whether a job can be dispatched to this session from one of its queues. Ignores jobs held back by a limit or a
     // pause.

@@ -185,7 +185,8 @@ public sealed class TestHostStepTests : IAsyncLifetime
 
         Assert.Equal("b2", await Jobs.GetResultAsync<string>(parent.Id, Cancelled));
         Assert.Equal("archive", (await _sched.AssertEnqueuedAsync<Archive>()).Job.Queue);
-        Assert.Equal(3, await Client.ListAsync(new JobFilter { Parent = parent.Id }, Cancelled).CountAsync(Cancelled));
+        var family = Client.ListAsync(new JobFilter { Parent = parent.Id }, cancellationToken: Cancelled);
+        Assert.Equal(3, await family.CountAsync(Cancelled));
     }
 
     [Theory]
@@ -251,13 +252,16 @@ public sealed class TestHostStepTests : IAsyncLifetime
     public async Task Cancelling_a_parent_cancels_its_children_before_the_test_host_is_idle()
     {
         var later = new JobOptions { Delay = TimeSpan.FromHours(1) };
-        var parent = await RunAsync(async (job, stop) => (await job.RunChildrenAsync("ocr", Pages(3), later, stop))[0]);
+        var parent = await RunAsync(
+            async (job, stop) => (await job.RunChildrenAsync("ocr", Pages(2_500), later, stop))[0]);
         Assert.True(parent.IsSuspended);
 
         await Client.CancelAsync(parent.Id, cancellationToken: Cancelled);
         await _sched.RunDueAsync();
 
-        await _sched.AssertNotEnqueuedAsync<OcrPage>();
+        var children = await Client.ListAsync(new JobFilter { Parent = parent.Id }, 500, Cancelled)
+            .ToListAsync(Cancelled);
+        Assert.Equal(Enumerable.Repeat(JobState.Cancelled, 2_500), children.Select(static child => child.State));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Grpc.Core;
 using Sched.Sdk;
 using Sched.Tests.Fakes;
@@ -65,6 +66,19 @@ public sealed partial class StepTests
         Assert.Equal(original, returned);
         Assert.NotSame(original, returned);
         Assert.Equal(State("['a','done',{'Id':'é','Pages':2}]"), attempt.States[^1]);
+    }
+
+    [Fact]
+    public void A_step_whose_type_no_JSON_context_lists_does_not_run()
+    {
+        var json = new JsonSerializerOptions { TypeInfoResolver = JsonTypeInfoResolver.Combine() };
+        var attempt = new FakeAttempt { Configure = options => options with { Json = json } };
+
+        var ending = attempt.Run((job, token) => job.StepAsync("a", () => Note("a", new Upload("x", 1)), token));
+
+        Assert.Equal(AttemptEnding.Retry, ending);
+        MessageAssert.Mentions(attempt.Error, nameof(Upload));
+        Assert.Empty(_ran);
     }
 
     [Fact]
