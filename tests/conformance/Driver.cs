@@ -11,7 +11,8 @@ namespace Sched.Tests.ConformanceDriver;
 
 /// <summary>A job in a request.</summary>
 internal sealed record JobOrder(
-    string Type, JsonElement Payload, string? Id, string? Key, string? Queue, string? Delay, JobOrder? OnSuccess);
+    string Type, JsonElement Payload, string? Id = null, string? Key = null, string? Queue = null, string? Delay = null,
+    JobOrder? OnSuccess = null);
 
 /// <summary>A request. Each operation uses only some of the properties.</summary>
 internal sealed record Request(int Number, string Op, string Id, string Name, string Delay, JobOrder Job)

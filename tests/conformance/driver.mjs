@@ -235,7 +235,8 @@ const definitions = {
   group: sched.job("group", { queue }, async ({ children, outcomes }, job) => {
     const reply = begin(job, 0);
     const payloads = children.map((child) => child.payload);
-    const group = ["group", definitions[children[0].type], payloads, (_, index) => optionsOf(children[index])];
+    const options = children.map(({ queue, delay }) => ({ queue, delay }));
+    const group = ["group", definitions[children[0].type], payloads, (_, index) => options[index]];
     const valueOf = (outcome) => (outcome.succeeded ? outcome.result().value : `${outcome.id} ${outcome.error}`);
     const values = outcomes
       ? (await job.runChildrenWithOutcomes(...group)).map(valueOf)

@@ -21,7 +21,7 @@ public sealed partial class ConformanceTests
         Assert.All(results, static result => Assert.Equal(1 + 2 + 3, result.Value));
         Assert.All(await Task.WhenAll(ids.Select(GetAsync)), static job =>
         {
-            Assert.Equal((JobState.Succeeded, 1), (job.State, job.Attempts));
+            Assert.Equal((JobState.Succeeded, 1, 0), (job.State, job.Attempts, FailuresOf(job)));
             Assert.Single(job.Proto.History, static attempt => attempt.Outcome == V1.AttemptOutcome.Suspended);
         });
     }
@@ -38,7 +38,7 @@ public sealed partial class ConformanceTests
 
             Assert.Equal(string.Join(',', Enumerable.Range(1, count)), await ResultsOfAsync(driver, id));
             var job = await GetAsync(id);
-            Assert.Equal((JobState.Succeeded, 1), (job.State, job.Attempts));
+            Assert.Equal((JobState.Succeeded, 0), (job.State, FailuresOf(job)));
             Assert.Equal(count, (await DescendantsOfAsync(id)).Count);
         }
     }
@@ -95,7 +95,7 @@ public sealed partial class ConformanceTests
         await cluster.Observer.RescheduleAsync(children[0].Id, TimeSpan.Zero, cancellationToken: Stop);
         Assert.Equal("2,4", await ResultsOfAsync(driver, id));
         var job = await FinishedAsync(id);
-        Assert.Equal((JobState.Succeeded, 1), (job.State, job.Attempts));
+        Assert.Equal((JobState.Succeeded, 0), (job.State, FailuresOf(job)));
     }
 
     [Theory, MemberData(nameof(Clients)), Trait(Feature, "Handle failed children")]

@@ -20,14 +20,14 @@ public sealed partial class ConformanceTests
         var stepped = await DrainAsync(driver, "stepped", "{}"u8.ToArray());
 
         // The handler itself fails once.
-        Assert.All(stepped, static job => Assert.Equal((JobState.Succeeded, 2), (job.State, job.Attempts)));
+        Assert.All(stepped, static job => Assert.Equal((JobState.Succeeded, 1), (job.State, FailuresOf(job))));
 
         foreach (var (jobs, bytes) in new[] { (20, Unlimited), (Unlimited, 20_000L) })
         {
             await SetLimitsAsync(jobs, bytes);
             var parents = await DrainAsync(driver, "parent", """{"count":2}"""u8.ToArray());
 
-            Assert.All(parents, static job => Assert.Equal((1 + 2, 1), (ValueOf(job), job.Attempts)));
+            Assert.All(parents, static job => Assert.Equal((1 + 2, 0), (ValueOf(job), FailuresOf(job))));
 
             // A parent is suspended once for its children, and once more if it has waited for capacity.
             Assert.Contains(parents, static job => job.History.Count > 1);

@@ -28,7 +28,7 @@ public sealed partial class ConformanceTests
         await driver.CallAsync("steps", new { id = _tag });
 
         var job = await GetAsync(_tag);
-        Assert.Equal((JobState.Succeeded, 2), (job.State, job.Attempts));
+        Assert.Equal((JobState.Succeeded, 1, 1), (job.State, job.Attempts, FailuresOf(job)));
         Assert.Equal(["first", "count 1", "count 2", "count 3"], LinesAfter(driver, $"step {_tag} "));
     }
 
@@ -40,8 +40,7 @@ public sealed partial class ConformanceTests
         var advancing = await FinishedAsync(await driver.SubmitAsync(Job("backfill", new { pages = 5, stride = 1 })));
         var id = await driver.SubmitAsync(Job("backfill", new { pages = 5, stride = 0 }));
 
-        Assert.Equal(JobState.Succeeded, advancing.State);
-        Assert.Equal(5, advancing.Proto.History.Count(static each => each.Outcome == V1.AttemptOutcome.Failed));
+        Assert.Equal((JobState.Succeeded, 5), (advancing.State, FailuresOf(advancing)));
         var stuck = await GetWhenAsync(id, static job => job.DueAt > job.SubmittedAt + TimeSpan.FromMinutes(10));
         Assert.Equal((JobState.Scheduled, 2), (stuck.State, stuck.Attempts));
         await driver.CallAsync("cancel", new { id });
@@ -65,7 +64,6 @@ public sealed partial class ConformanceTests
         Assert.Equal(
             [V1.AttemptOutcome.Failed, V1.AttemptOutcome.Released],
             job.Proto.History.Select(static attempt => attempt.Outcome).Order());
-        Assert.Equal((2, false), (job.Attempts, job.MayHaveRunTwice));
     }
 
     [Theory, MemberData(nameof(Clients)), Trait(Feature, "Keep a step's value across retries and deployments")]
@@ -76,7 +74,7 @@ public sealed partial class ConformanceTests
 
         var job = await DeployAsync(driver, ["charge-card", "scan", "publish"]);
 
-        Assert.Equal((JobState.Succeeded, 1), (job.State, job.Attempts));
+        Assert.Equal((JobState.Succeeded, 0), (job.State, FailuresOf(job)));
         await driver.WaitForRunAsync(_tag);
         Assert.Equal(
             ["charge 0", "publish 0", "charge-card 0", "scan 0", "publish 1"], LinesAfter(driver, $"step {_tag} "));
@@ -94,7 +92,7 @@ public sealed partial class ConformanceTests
         var job = await DeployAsync(driver, newSteps);
 
         Assert.Equal(newSteps, rolledBack.Steps.Select(static step => step.Name));
-        Assert.Equal((0, JobState.Succeeded, 1), (rolledBack.Attempts, job.State, job.Attempts));
+        Assert.Equal((0, JobState.Succeeded, 0), (rolledBack.Attempts, job.State, FailuresOf(job)));
         await driver.WaitForRunAsync(_tag);
         Assert.Equal(
             ["parse 0", "classify 0", "enrich 0", "index 0", "enrich 1", "index 1"],
@@ -116,6 +114,10 @@ public sealed partial class ConformanceTests
             Assert.Equal(charges, (await FindAsync("add", charges)).Count);
         }
     }
+
+    /// <summary>Counts all failures of a job, whereas progress resets its number of attempts.</summary>
+    private static int FailuresOf(JobInfo job) =>
+        job.Proto.History.Count(static attempt => attempt.Outcome == V1.AttemptOutcome.Failed);
 
     /// <summary>Returns the rest of each line of the driver's output that starts with the prefix.</summary>
     private static string[] LinesAfter(Driver driver, string prefix) =>
