@@ -94,7 +94,7 @@ internal static class FamilyOutput
         [
             ("waiting child", waiting?.WaitReason ?? ""),
             ("requeue", FamilyDescriber.ExplainRequeue(job).Replace(". ", ".\n", StringComparison.Ordinal)),
-            ("rerun children", needsStartOver ? $"Only by starting over, which repeats all steps: {startOver}" : ""),
+            ("start over", needsStartOver ? $"Only this runs the failed children again: {startOver}" : ""),
             ("list failures", hasFailures ? List("--failed") : ""),
             ("list family", List()),
         ];

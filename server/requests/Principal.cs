@@ -8,7 +8,8 @@ namespace Sched.Server.Requests;
 internal sealed class Principal(Token token)
 {
     // A login link has no permissions itself; its roles apply only to the login that it creates.
-    private readonly IReadOnlyList<RoleBinding> _grants = token.IsLink ? [] : token.Grants;
+    private readonly Google.Protobuf.Collections.RepeatedField<RoleBinding> _grants =
+        token.IsLink ? [] : token.Grants;
 
     /// <summary>A caller on the node's admin socket, or any caller when authentication is disabled.</summary>
     public static Principal Administrator { get; } = new(

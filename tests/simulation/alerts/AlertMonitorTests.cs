@@ -303,7 +303,8 @@ public sealed class AlertMonitorTests : IDisposable
         for (var second = 0; second < seconds; second++)
         {
             var rejected = _cluster.Admission.RunAsync<bool>(
-                caller, new(V1.AdmissionClass.Scan), static () => throw new OverloadedException(), default);
+                caller, new(V1.AdmissionClass.Scan), static () => throw new OverloadedException(),
+                TestContext.Current.CancellationToken);
             Assert.NotNull(rejected.Exception);
             _cluster.Leader.Rest(TimeSpan.FromSeconds(1));
         }

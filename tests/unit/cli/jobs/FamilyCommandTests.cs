@@ -59,7 +59,7 @@ public sealed class FamilyCommandTests
         await RunAsync("job get doc", Parent(JobState.Dead, group));
 
         Assert.Equal(isUncaught, _terminal.Out.Contains("\nrequeue ", StringComparison.Ordinal));
-        Assert.Equal(!isUncaught, _terminal.Out.Contains("\nrerun children ", StringComparison.Ordinal));
+        Assert.Equal(!isUncaught, _terminal.Out.Contains("\nstart over ", StringComparison.Ordinal));
         Golden.Check(_terminal.Out);
     }
 

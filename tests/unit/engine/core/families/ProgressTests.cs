@@ -1,7 +1,6 @@
 using Sched.Engine;
 using Xunit;
 using static Sched.Tests.Engine.FamilyCommands;
-using static Sched.Tests.Engine.KeyedEngine;
 
 namespace Sched.Tests.Engine;
 
