@@ -347,7 +347,7 @@ public static class ErrorReasons
 
     /// <summary>
     /// The family would exceed a quota even in an empty namespace, or has too many groups, children or levels.
-    /// Metadata: <c>limit</c>.
+    /// Metadata: <c>group</c>, <c>limit</c>.
     /// </summary>
     public const string FamilyTooLarge = "FAMILY_TOO_LARGE";
 
