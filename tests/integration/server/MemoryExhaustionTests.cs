@@ -167,7 +167,7 @@ public sealed class MemoryExhaustionTests
         var (behind, plain) = (new JobSpec { Type = "t", Queue = "ordered", Key = "k" }, new JobSpec { Type = "t" });
         await node.Api.PutAsync(new PutQueueRequest { Name = "ordered", Ordering = Ordering.Block });
 
-        var responses = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => node.Api.SubmitManyAsync(dependents)));
+        var responses = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => SubmitAsync(node, dependents)));
         var repeated = await node.Api.SubmitManyAsync(
             [first, new(dependents[0]) { Queue = "ordered", Key = "k" }, .. dependents[4..], behind, plain]);
 
@@ -180,6 +180,20 @@ public sealed class MemoryExhaustionTests
         Assert.Equal("LIMIT_REACHED", repeated.Results[^2].Error.Reason);
         Assert.NotNull(repeated.Results[^1].Submitted);
         await SubmitFromElsewhereAsync(node);
+    }
+
+    // Retries a throttled request, as the clients do. The node delays each rejection.
+    private static async Task<SubmitJobsResponse> SubmitAsync(ScheddNode node, JobSpec[] jobs)
+    {
+        try
+        {
+            return await node.Api.SubmitManyAsync(jobs);
+        }
+        catch (Grpc.Core.RpcException error) when (
+            Wire.Api.ErrorTrailer.Read(error)?.Metadata.ContainsKey("retry_after_ms") == true)
+        {
+            return await SubmitAsync(node, jobs);
+        }
     }
 
     private static async Task<ScheddNode> StartWithCappedHeapAsync(ScheddCluster cluster)
