@@ -28,6 +28,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     private readonly ScheduleLookup _scheduleLookup = new(node);
     private readonly ScheduleAuthorizer _authorizer = new(node);
 
+    // A short mask brings in a whole schedule, so a request can hold nearly 100 MB. One such request runs at a time.
+    private ServerCallContext? _largeUpdate;
+
     public override Task<ChangeSchedulesResponse> PutSchedules(
         PutSchedulesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => SaveSchedulesAsync(request, context));
@@ -127,6 +130,19 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     private async Task<ChangeSchedulesResponse> SaveSchedulesAsync(
         PutSchedulesRequest request, ServerCallContext context, long[]? owners = null, ApiError?[]? rejections = null,
         string build = "")
+    {
+        try
+        {
+            return await ValidateAndSaveAsync(request, context, owners, rejections, build);
+        }
+        finally
+        {
+            _largeUpdate = _largeUpdate == context ? null : _largeUpdate;
+        }
+    }
+
+    private async Task<ChangeSchedulesResponse> ValidateAndSaveAsync(
+        PutSchedulesRequest request, ServerCallContext context, long[]? owners, ApiError?[]? rejections, string build)
     {
         var (ns, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
         RequestDefaults.ValidateItemCount("schedules", request.Schedules.Count);
@@ -244,9 +260,11 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             if (errors[i] is null)
             {
                 (puts[i], errors[i]) = await ApplyUpdateMasksAsync(puts[i], ns, epoch, context);
-
-                // A short mask brings in a whole schedule, so the merged schedules have the size limit of a request.
-                RequestDefaults.ValidateSubmitSize(mergedBytes += puts[i].Schedule.CalculateSize());
+                if ((mergedBytes += puts[i].Schedule.CalculateSize()) > FieldValidator.MaxMessageBytes
+                    && (_largeUpdate ??= context) != context)
+                {
+                    throw new Leader.OverloadedException();
+                }
             }
         }
 

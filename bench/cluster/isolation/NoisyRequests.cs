@@ -108,7 +108,7 @@ internal sealed class NoisyRequests(NoisyState state)
         "PutSchedules" =>
         [
             new PutSchedulesRequest { Schedules = { Names("rule").Select(CreateRulePut) }, ValidateOnly = true },
-            new PutSchedulesRequest { Schedules = { ScheduleNames.Take(40).Select(CreateMaskedPut) } },
+            new PutSchedulesRequest { Schedules = { ScheduleNames.Select(CreateMaskedPut) } },
         ],
         "GetSchedule" or "CheckSchedule" => [new GetScheduleRequest { Name = "schedule0" }],
         "ListSchedules" => [new ListSchedulesRequest { PageSize = Count, Contains = "absent" }],

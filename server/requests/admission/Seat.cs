@@ -4,7 +4,8 @@ namespace Sched.Server.Requests;
 
 /// <summary>
 /// A request's permission to compute and read on this node. The request holds it until its handler ends, unless the
-/// handler gives it back while it waits. A request uses it for one step at a time.
+/// handler gives it back while it waits. A request uses it for one step at a time. It must not hold it while it waits
+/// for a request that has given its own seat back, because that request could then never continue.
 /// </summary>
 internal sealed class Seat
 {

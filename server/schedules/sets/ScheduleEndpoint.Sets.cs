@@ -91,7 +91,8 @@ internal sealed partial class ScheduleEndpoint
         var released = new TaskCompletionSource();
         while (!_scheduleSetLocks.TryAdd(key, released))
         {
-            await _scheduleSetLocks[key].Task;
+            // The holder of the lock needs a seat to continue.
+            await Caller.FromContext(context).Seat.WaitWithoutSeatAsync(_scheduleSetLocks[key].Task);
         }
 
         try

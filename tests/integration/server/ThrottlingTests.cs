@@ -8,6 +8,7 @@ namespace Sched.Tests.Integration.Server;
 /// <summary>The tests take a namespace's seats themselves, as slow requests would.</summary>
 public sealed class ThrottlingTests : IAsyncDisposable
 {
+    private const int CalendarSeats = 2;
     private const int ScanSeats = 4;
     private const int ItemSeats = 32;
     private const int ParseSeats = 32;
@@ -85,6 +86,20 @@ public sealed class ThrottlingTests : IAsyncDisposable
         releaseLastSeat();
         committed.SetResult();
         Assert.Equal("", await submitting);
+    }
+
+    [Fact]
+    public async Task Requests_that_wait_for_a_schedule_set_leave_a_seat_for_the_one_that_applies_it()
+    {
+        var tenant = await _node.TokenAsync("t", Role.Operate);
+        var release = TakeSeats(AdmissionClass.Calendar, CalendarSeats);
+        var applying = Task.WhenAll(Enumerable.Range(0, 8).Select(
+            _ => tenant.ReasonAsync("POST /v1/schedule-sets:apply", "{'set': 'app', 'build': 'b1'}")));
+        await Eventually.Holds(() => _node.Node.CountWaitingForSeats(AdmissionClass.Calendar) == 8, "all wait");
+
+        release();
+
+        Assert.All(await applying.WaitAsync(TimeSpan.FromSeconds(30), Stop), static reason => Assert.Empty(reason));
     }
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();

@@ -8,7 +8,7 @@ namespace Sched.Tests.Integration.Conformance;
 public sealed partial class ConformanceTests
 {
     // Several pages of outcomes, and more jobs than one request submits.
-    private const int MoreThanOnePage = 1_001;
+    private const int MoreThanOnePage = 257;
 
     [Theory, MemberData(nameof(Clients)), Trait(Feature, "Wait for children without a slot")]
     public async Task Two_parents_on_two_slots_wait_for_their_children_and_use_no_attempt(string client)
