@@ -1,7 +1,6 @@
 using Sched.Engine;
 using Sched.Server.Storage;
 using Sched.Testing;
-using Sched.Tests.Model;
 using Sched.Tests.Simulation.Fakes;
 using Xunit;
 
