@@ -1,12 +1,14 @@
 using Sched.Engine;
 using Sched.Server.Membership;
-using Sched.Server.Storage;
 
 namespace Sched.Server.Jobs;
 
 /// <summary>Checks whether a caller may modify existing jobs by ID.</summary>
 internal sealed class JobAuthorizer(Replica node)
 {
+    // A chunk waits for its slowest job. With smaller chunks, a request on a slow disk outlasts the client's attempt.
+    private const int JobsPerChunk = 64;
+
     private readonly JobLookup _jobLookup = new(node);
 
     /// <summary>
@@ -25,8 +27,8 @@ internal sealed class JobAuthorizer(Replica node)
         var restrictions = caller.GetRestrictions(ns, node.LastJobSeq);
         var errorsById = new Dictionary<string, ApiError?>(StringComparer.Ordinal);
 
-        // A record can be a thousand times larger than its ID, so read each only once, and only a few at a time.
-        foreach (var chunk in ids.Distinct().Chunk(StoreReaders.MaxReaders))
+        // A record can be a thousand times larger than its ID, so read each only once, and one chunk at a time.
+        foreach (var chunk in ids.Distinct().Chunk(JobsPerChunk))
         {
             token.ThrowIfCancellationRequested();
             var errors = await Task.WhenAll(chunk.Select(id => AuthorizeJobAsync(caller, ns, id, canRunJobs)));

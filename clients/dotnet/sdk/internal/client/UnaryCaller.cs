@@ -106,17 +106,23 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         for (var attempts = 1; ; attempts++)
         {
             var endpoint = connections.Current;
+            var remaining = Remaining(deadline.Response);
+            var timeout = (remaining < options.PerNodeTimeout ? remaining : options.PerNodeTimeout)
+                + deadline.ExtraTime;
             try
             {
-                var remaining = Remaining(deadline.Response);
-                var timeout = (remaining < options.PerNodeTimeout ? remaining : options.PerNodeTimeout)
-                    + deadline.ExtraTime;
                 return await AttemptAsync(endpoint, headers, Start, timeout, failure, cancellationToken);
             }
             catch (SchedException error) when (error.IsTransient)
             {
                 Telemetry.CountFailure(error, endpoint);
-                ChooseNext(endpoint, error);
+
+                // A request that spent all its time in the client's queue says nothing about the node.
+                if (timeout > TimeSpan.Zero)
+                {
+                    ChooseNext(endpoint, error);
+                }
+
                 if (V1.RpcOptions.Find(rpc.Path) is { IsIdempotent: false } && !Errors.IsCertainlyNotDone(error))
                 {
                     throw new SchedException(
