@@ -1,6 +1,5 @@
 using Sched.Engine;
 using Xunit;
-using static Sched.Tests.Engine.KeyedEngine;
 
 namespace Sched.Tests.Engine;
 
