@@ -26,7 +26,7 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
     private readonly TimeSpan _electionRoundDuration;
     private readonly int _maxFactor;
     private readonly ITimer _adjustTimer;
-    private volatile int _timeoutFactor = 1;
+    private int _timeoutFactor = 1;
     private int _failedElectionCount;
 
     /// <param name="options">The base timeouts, before scaling.</param>
@@ -34,7 +34,7 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
     /// <param name="hasQuorum">
     /// True when a quorum is reachable. Without a quorum, longer timeouts do not help.
     /// </param>
-    /// <param name="onChanged">Called with the new <see cref="TimeoutFactor"/> whenever it changes.</param>
+    /// <param name="onChanged">Called with the multiplier for the configured timeouts whenever it changes.</param>
     public AdaptiveElectionTimeout(
         RaftOptions options, Func<bool> hasLeader, Func<bool> hasQuorum, Action<int> onChanged)
     {
@@ -49,9 +49,6 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
             options.TimeProvider.CreateTimer(
                 _ => AdjustFactor(), null, _electionRoundDuration, Timeout.InfiniteTimeSpan);
     }
-
-    /// <summary>The current multiplier for the configured election timeouts.</summary>
-    public int TimeoutFactor => _timeoutFactor;
 
     /// <summary>Creates an instance and attaches it to a cluster that has not started yet.</summary>
     public static AdaptiveElectionTimeout AttachToCluster(

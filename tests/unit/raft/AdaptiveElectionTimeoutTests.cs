@@ -54,7 +54,7 @@ public sealed class AdaptiveElectionTimeoutTests : IDisposable
         Pass(TimeSpan.FromMinutes(1));
         SetLed(true);
         Pass(TimeSpan.FromSeconds(4));
-        Assert.Equal(8, _pace.TimeoutFactor);
+        Assert.Equal([2, 4, 8], _used);
 
         Pass(TimeSpan.FromMinutes(2));
         Assert.Equal([2, 4, 8, 4, 2, 1], _used);
@@ -72,7 +72,7 @@ public sealed class AdaptiveElectionTimeoutTests : IDisposable
             _time.Advance(Election);
         }
 
-        Assert.Equal(8, _pace.TimeoutFactor);
+        Assert.Equal([2, 4, 8], _used);
     }
 
     [Fact]
