@@ -15,7 +15,7 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
         QueueIdResolver.Find(engine, ns, name) is { } queue ? engine.Queues.GetView(queue) : (QueueView?)null);
 
     /// <summary>Turns ordering on, and returns null if the queue then has it. Requires a read barrier.</summary>
-    public async Task<ApiError?> ApplyOrderingAsync(string name, Ordering ordering)
+    public async Task<ApiError?> ApplyOrderingAsync(string name, Ordering ordering, CancellationToken token)
     {
         var put = new PutQueueRequest { Name = name, Ordering = ordering };
         if (QueueRequests.Validate(put) is { } invalid)
@@ -44,7 +44,7 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
 
         return existing is null || CanCallerChangeQueue(name)
             ? await node.QueueOrderingLocks.RunLockedAsync(
-                caller, ns, name, () => ProposePutQueueAsync(put, PlaceholderApplicationId))
+                caller, ns, name, () => ProposePutQueueAsync(put, PlaceholderApplicationId), token)
             : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
     }
 

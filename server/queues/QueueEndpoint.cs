@@ -59,7 +59,9 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             {
                 await node.Scheduler.YieldAsync();
                 context.CancellationToken.ThrowIfCancellationRequested();
-                if (await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering) is not { } error)
+                var error = await declarations.ApplyOrderingAsync(
+                    queue.Name, queue.Ordering, context.CancellationToken);
+                if (error is null)
                 {
                     continue;
                 }
@@ -87,13 +89,15 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             }
 
             // An application may have declared the ordering, and a caller who only sets a limit does not know of it.
-            var caller = Caller.FromContext(context);
-            return await node.QueueOrderingLocks.RunLockedAsync(caller, ns, request.Name, async () =>
+            return await node.QueueOrderingLocks.RunLockedAsync(
+                Caller.FromContext(context), ns, request.Name, PutWithCurrentOrderingAsync, context.CancellationToken);
+
+            async Task<PutQueueResponse> PutWithCurrentOrderingAsync()
             {
                 await node.Runtime.ReadBarrierAsync(context.CancellationToken);
                 var ordering = QueueDeclarations.FindQueue(node, ns, request.Name)?.Ordering ?? KeyOrdering.None;
                 return await ProposeQueueChangeAsync(put with { Ordering = ordering }, ns, request.Name, context);
-            });
+            }
         });
 
     public override Task<Forecast> GetForecast(GetForecastRequest request, ServerCallContext context) =>

@@ -61,7 +61,8 @@ internal sealed partial class ScheduleEndpoint
         foreach (var queue in ordered)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            if (await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering) is { } error)
+            var error = await declarations.ApplyOrderingAsync(queue.Name, queue.Ordering, context.CancellationToken);
+            if (error is not null)
             {
                 rejected.Add(new RejectedQueue { Name = queue.Name, Error = error.ToItemError() });
             }
@@ -86,8 +87,12 @@ internal sealed partial class ScheduleEndpoint
             return new ApplyScheduleSetResponse { IsOwner = true, Settled = true };
         }
 
-        var caller = Caller.FromContext(context);
-        return await _scheduleSetLocks.RunLockedAsync(caller, request.Namespace, request.Set, async () =>
+        // A stop is recorded even if its caller has left.
+        var token = request.Stopping ? CancellationToken.None : context.CancellationToken;
+        return await _scheduleSetLocks.RunLockedAsync(
+            Caller.FromContext(context), request.Namespace, request.Set, ApplyAsync, token);
+
+        async Task<ApplyScheduleSetResponse> ApplyAsync()
         {
             if (!request.Stopping)
             {
@@ -96,7 +101,7 @@ internal sealed partial class ScheduleEndpoint
 
             await ClaimSetAsync(request, [], context);
             return new ApplyScheduleSetResponse();
-        });
+        }
     }
 
     private async Task<ApplyScheduleSetResponse> ApplySetUnderLockAsync(
