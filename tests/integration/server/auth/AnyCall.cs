@@ -93,6 +93,10 @@ internal static class AnyCall
             case TransferLeadershipRequest transfer:
                 transfer.Name = "nobody";
                 break;
+            case PauseClusterRequest pause:
+                // An empty request is valid, and no job would be leased in the tests that follow.
+                pause.Note = new string('x', 300);
+                break;
             case ListScheduleChangesRequest list:
                 // Without a name, the RPC lists changes to all schedules, which an application token may not do.
                 list.Name = "unknown";

@@ -66,7 +66,9 @@ public sealed partial class MatrixTests
     {
         var follower = await FollowerAsync();
         using var http = JsonApi.Connect(follower);
-        await FillAsync(new JsonApi(http, await cluster.TokenAsync("leaks-owner", Role.App)));
+        var owner = await cluster.TokenAsync("leaks-owner", Role.App);
+        await cluster.SettledAsync();
+        await FillAsync(new JsonApi(http, owner));
         var foreign = await cluster.Admin.CreateTokenAsync("leaks-foreign", Role.Operate, AuthCluster.Bank);
 
         Assert.Empty(await FindAsync(foreign.Secret, $"{Victim}-"));
