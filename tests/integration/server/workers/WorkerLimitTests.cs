@@ -11,6 +11,7 @@ namespace Sched.Tests.Integration.Server;
 public sealed class WorkerLimitTests(OneNode shared)
 {
     private const int ShortestTtlMs = 3_000;
+    private const int LongestTtlMs = 60_000;
 
     private readonly ScheddNode _node = shared.Node;
 
@@ -180,10 +181,10 @@ public sealed class WorkerLimitTests(OneNode shared)
 
     private async Task A_half_closed_stream_returns_its_leases()
     {
+        await SubmitAsync("half", "half-1");
         using var worker = await TestWorker.OpenAsync(
             _node, new Hello { Queues = { "half" }, TtlMs = ShortestTtlMs });
         await worker.SendAsync(new WorkerMessage { Credit = new Credit { Slots = 1 } });
-        await SubmitAsync("half", "half-1");
         await worker.LeasesAsync();
 
         await worker.HalfCloseAsync();
@@ -196,24 +197,25 @@ public sealed class WorkerLimitTests(OneNode shared)
     // This worker keeps its session alive and requests as many leases as possible, but never reads.
     private async Task A_worker_that_never_reads_is_dropped()
     {
-        using var worker = TestWorker.Open(_node);
-        await worker.SendAsync(new WorkerMessage
-        {
-            Hello = new Hello { Queues = { "deaf" }, TtlMs = ShortestTtlMs, Worker = "deaf" },
-        });
-        await worker.SendAsync(new WorkerMessage { Credit = new Credit { Slots = 4_000, Bytes = 64 << 20 } });
+        // The jobs come first, because submitting them can take longer than the session's TTL.
         for (var i = 0; i < 4; i++)
         {
             await _node.Api.SubmitManyAsync(Enumerable.Range(0, 50).Select(
                 j => new JobSpec { Id = $"deaf-{i}-{j}", Type = "t", Queue = "deaf", Payload = Bytes(64 << 10) }));
         }
 
+        using var worker = TestWorker.Open(_node);
+        await worker.SendAsync(new WorkerMessage
+        {
+            Hello = new Hello { Queues = { "deaf" }, TtlMs = ShortestTtlMs, Worker = "deaf" },
+        });
+        await worker.SendAsync(new WorkerMessage { Credit = new Credit { Slots = 4_000, Bytes = 64 << 20 } });
         await Eventually.HoldsAsync(
             async () => !await worker.TryKeepAliveAsync(), "the stream of the worker that does not read is dropped");
         await _node.Process.LogsAsync(LogEvent.WorkerStreamDropped, "3000 ms");
 
         // The worker was not given all jobs, so its own may come after the others.
-        using var next = await TestWorker.OpenAsync(_node, new Hello { Queues = { "deaf" } });
+        using var next = await TestWorker.OpenAsync(_node, new Hello { Queues = { "deaf" }, TtlMs = LongestTtlMs });
         await next.SendAsync(new WorkerMessage { Credit = new Credit { Slots = 200, Bytes = 64 << 20 } });
         var ids = new List<string>();
         while (ids.Count < 200)
