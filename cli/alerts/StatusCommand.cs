@@ -55,7 +55,7 @@ internal static class StatusCommand
     private static async Task DescribeAsync(CommandContext context, Alert[] alerts, Namespace[] withFailures)
     {
         var output = context.Environment.Out;
-        var now = DateTimeOffset.UtcNow;
+        var now = context.Environment.Time.GetUtcNow();
         if (alerts.Length == 0)
         {
             await output.WriteLineAsync(
