@@ -128,8 +128,9 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task The_forecast_counts_a_job_in_its_minute_until_it_is_cancelled()
     {
-        // Use a due time seven hours ahead, so that no job from another test is due in the same hour.
-        var due = DateTimeOffset.UtcNow.AddHours(7);
+        // No job of another test is due in seven hours, and no daily schedule of another test at half past.
+        var now = DateTimeOffset.UtcNow;
+        var due = now.AddHours(7).AddMinutes(30 - now.Minute);
         foreach (var id in (string[])["first", "second"])
         {
             Assert.Equal(0, (await node.RunAsync(

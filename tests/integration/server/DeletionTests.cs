@@ -26,7 +26,7 @@ public sealed class DeletionTests(OneNode shared)
             Schedule = new ScheduleSpec
             {
                 Name = "doomed-report",
-                Times = new ScheduleTimes { Cron = { "0 3 * * *" } },
+                Times = new ScheduleTimes { Cron = { DistantCron.Daily } },
                 Job = new JobSpec { Type = "t", Queue = "doomed" },
             },
         });

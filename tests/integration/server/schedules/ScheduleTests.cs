@@ -294,7 +294,7 @@ public sealed class ScheduleTests(OneNode shared)
     private static ScheduleSpec Daily(string name, string queue = "reports") => new()
     {
         Name = name,
-        Times = new ScheduleTimes { Cron = { "0 3 * * *" }, TimeZone = "Europe/Berlin" },
+        Times = new ScheduleTimes { Cron = { DistantCron.Daily }, TimeZone = "Europe/Berlin" },
         Job = new JobSpec { Type = "report", Queue = queue },
     };
 }
