@@ -68,6 +68,15 @@ internal sealed partial class RunningBackup : IDisposable
         return result.ExitCode == 0 ? DigestPattern().Match(result.Out).Value : result.Error;
     }
 
+    /// <summary>Throws with the backup's output if its process is not running.</summary>
+    public void ThrowIfExited()
+    {
+        if (_process.HasExited)
+        {
+            throw new InvalidOperationException($"The continuous backup has exited. {_process.Text}");
+        }
+    }
+
     public async Task KillAsync() => await _process.KillAsync();
 
     public async Task RestartAsync()

@@ -13,6 +13,7 @@ internal sealed class PartitionedCheck
     private readonly Lock _lock = new();
     private readonly CrossGroupRules _crossGroup = new();
     private readonly Dictionary<string, Violation> _violations = [];
+    private readonly Dictionary<string, DateTimeOffset> _lastStartByClient = [];
     private int _partitions;
 
     /// <summary>The number of jobs that were read.</summary>
@@ -49,9 +50,18 @@ internal sealed class PartitionedCheck
         return check;
     }
 
+    /// <summary>Returns the clients whose last handler started more than this long before the last of all.</summary>
+    public string[] FindStalledClients(TimeSpan maxIdle) =>
+    [
+        .. _lastStartByClient.Where(each => _lastStartByClient.Values.Max() - each.Value > maxIdle)
+            .Select(static each => each.Key).Order(StringComparer.Ordinal),
+    ];
+
+    private static string ClientOf(HandlerRun run) => run.Worker.Name.Split('-')[0];
+
     private static void CountByClient(IEnumerable<HandlerRun> runs, SortedDictionary<string, long> totals)
     {
-        foreach (var (client, count) in runs.CountBy(static run => run.Worker.Name.Split('-')[0]))
+        foreach (var (client, count) in runs.CountBy(ClientOf))
         {
             totals[client] = totals.GetValueOrDefault(client) + count;
         }
@@ -66,6 +76,12 @@ internal sealed class PartitionedCheck
             Jobs += group.Calls.Select(static call => call.Request).OfType<GetJobRequest>()
                 .DistinctBy(static read => read.Id).Count();
             CountByClient(group.Runs, HandlerRuns);
+            foreach (var run in group.Runs)
+            {
+                var client = ClientOf(run);
+                var last = _lastStartByClient.GetValueOrDefault(client);
+                _lastStartByClient[client] = run.Start > last ? run.Start : last;
+            }
 
             // A step returns one value, and a group one for each child.
             CountByClient(

@@ -21,9 +21,11 @@ internal sealed class RestoreCheck(
         var ids = load.SampleFinishedIds(plan.Retention / 2, MaxComparedJobs);
         var before = await ReadAsync(ids);
         var digest = await backup.SampleDigestAsync();
+        backup.ThrowIfExited();
         await cluster.WaitForAsync(() => Task.FromResult(backup.Covers(digest)), "the backup", cancellation);
         await backup.KillAsync();
-        var findings = CheckPruning(plan);
+        string[] unsampled = ids.Length > 0 ? [] : ["no finished job is recent enough to compare after the restore."];
+        string[] findings = [.. unsampled, .. CheckPruning(plan)];
 
         // The other data directories stay, for debugging.
         var node = cluster.Nodes[0];

@@ -122,6 +122,7 @@ internal static class SoakCommand
                 stop => load.RunAsync(plan, stop),
                 stop => new NodeKiller(harness, cluster, admin, samples).RunAsync(plan, stop),
                 stop => new Sampler(harness, cluster.Nodes, client, latenciesUs, samples).RunAsync(plan, stop),
+                stop => WatchProcessesAsync(backup, drivers, plan, stop),
             ],
             cancellation);
 
@@ -132,6 +133,22 @@ internal static class SoakCommand
         var findings = await cluster.CheckAsync(cancellation);
         var restore = new RestoreCheck(harness, cluster, backup, client);
         return [.. unrest, .. findings, .. await restore.RunAsync(plan, load, cancellation)];
+    }
+
+    // The load continues without the backup or a driver, so their exit would otherwise fail the run only at its end.
+    private static async Task WatchProcessesAsync(
+        RunningBackup backup, DriverSet drivers, SoakPlan plan, CancellationToken cancellation)
+    {
+        for (var at = TimeSpan.Zero; at < plan.Duration; at += plan.SampleInterval)
+        {
+            backup.ThrowIfExited();
+            if (Array.Find(drivers.All, static each => each.Process!.HasExited) is { } driver)
+            {
+                throw new InvalidOperationException($"The driver {driver.Name} has exited. See drivers.log.");
+            }
+
+            await Task.Delay(plan.SampleInterval, cancellation);
+        }
     }
 
     private static string[] LauncherOf(ProductionCluster cluster, string directory) =>

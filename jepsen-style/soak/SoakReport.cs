@@ -45,8 +45,23 @@ internal static class SoakReport
         var allRanJobs = CheckClients("Handler runs", check.HandlerRuns);
         var allRanParents = CheckClients("Runs of parents with steps and children", check.ParentRuns);
 
-        // A short run has so few parents that a client may receive none.
-        return violations == 0 && allRanJobs && (plan.ReachesSteadyState ? allRanParents : check.ParentRuns.Count > 0);
+        // A short run has so few parents that a client may receive none, and its window is no longer than a reconnect.
+        var isMixComplete = plan.ReachesSteadyState
+            ? CheckStalls(check, plan) && allRanParents
+            : check.ParentRuns.Count > 0;
+        return violations == 0 && allRanJobs && isMixComplete;
+    }
+
+    // The other workers take over the jobs of a worker that has not reconnected after a kill, so no other check fails.
+    private static bool CheckStalls(PartitionedCheck check, SoakPlan plan)
+    {
+        var stalled = check.FindStalledClients(plan.Window);
+        foreach (var client in stalled)
+        {
+            Console.WriteLine($"FAILED: {client} ran no job in the last {plan.Window.TotalMinutes:0.##} minutes.");
+        }
+
+        return stalled.Length == 0;
     }
 
     // Prints the runs of each client, and returns whether every language has some.

@@ -61,6 +61,19 @@ public sealed class PartitionedCheckTests : IDisposable
     }
 
     [Fact]
+    public void A_client_that_has_stopped_running_jobs_is_found()
+    {
+        _writer.Write("g1", new BlackBox.WorkerProcess("node-1", slots: 4), "start 1 1000 1 plain g1-a");
+        _writer.Write("g2", Worker, "start 2 1000 1 plain g2-a");
+        _writer.Write("g3", Worker, "start 3 61000 1 plain g3-a");
+
+        var check = Check();
+
+        Assert.Equal("node", Assert.Single(check.FindStalledClients(TimeSpan.FromSeconds(59))));
+        Assert.Empty(check.FindStalledClients(TimeSpan.FromSeconds(61)));
+    }
+
+    [Fact]
     public void A_truncated_partition_is_rejected()
     {
         _writer.Dispose();
