@@ -161,6 +161,8 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
         return series;
     }
 
+    // A name is returned even if its job is missing, like a name record that has outlived its job record. Only the
+    // engine knows whether that job was compacted or lost.
     private void BuildNameRecords(
         ReadOnlySpan<NameKey> keys, Span<NameRecord> found, Span<int> positions, Span<long> seqs)
     {
@@ -168,13 +170,13 @@ internal sealed class BlockReader(RecordBatchReader recordReader)
         ReadJobs(seqs, jobs);
         for (var i = 0; i < jobs.Length; i++)
         {
-            if (jobs[i].Seq != 0)
+            found[positions[i]] = new NameRecord
             {
-                var key = keys[positions[i]];
-                var job = jobs[i];
-                found[positions[i]] =
-                    new NameRecord { LookupKey = key, JobSeq = job.Seq, ContentHash = job.ContentHash };
-            }
+                LookupKey = keys[positions[i]],
+                JobSeq = seqs[i],
+                ContentHash = jobs[i].ContentHash,
+                IsContentHashMissing = jobs[i].Seq == 0,
+            };
         }
     }
 

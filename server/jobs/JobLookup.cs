@@ -315,11 +315,19 @@ internal sealed class JobLookup(Replica node)
 
     private async Task VerifyIndexedRecordsAsync(NameKey key)
     {
-        var seq = (await node.RecordReader.ReadNameAsync(key)).JobSeq;
-        if (seq > 0)
+        var name = await node.RecordReader.ReadNameAsync(key);
+        if (name.JobSeq == 0)
         {
-            await node.RecordReader.ReadJobAsync(seq);
-            await node.RecordReader.ReadOutcomeAsync(seq);
+            return;
+        }
+
+        await node.RecordReader.ReadJobAsync(name.JobSeq);
+        var outcome = await node.RecordReader.ReadOutcomeAsync(name.JobSeq);
+
+        // A repeated submission is also compared with a finished job, whose record the reader does not require.
+        if (name.IsContentHashMissing && node.Host.Read(engine => engine.History.MustKeepFinishedJob(outcome)))
+        {
+            throw CorruptRecordException.ForMissingJob(name.JobSeq);
         }
     }
 

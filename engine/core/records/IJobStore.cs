@@ -77,6 +77,12 @@ public readonly record struct NameRecord
     public long JobSeq { get; init; }
     public ulong ContentHash { get; init; }
 
+    /// <summary>
+    /// Whether <see cref="ContentHash"/> is unknown: a block keeps it in the job's record, which was compacted or lost.
+    /// Only reads set this, and it differs between nodes.
+    /// </summary>
+    public bool IsContentHashMissing { get; init; }
+
     /// <summary>The full ID if it is not a UUID; otherwise empty.</summary>
     public ReadOnlyMemory<byte> FullJobId { get; init; }
 }

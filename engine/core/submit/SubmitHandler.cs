@@ -107,6 +107,12 @@ internal sealed partial class SubmitHandler(
             if (lookup.TryFindNameRecord(key, request.Id.Span, out var name)
                 && lookup.TryGetReservedResult(name.JobSeq, out var existing))
             {
+                if (name.IsContentHashMissing)
+                {
+                    // Compaction keeps the record of a job whose ID is reserved, so the store has lost it.
+                    throw CorruptRecordException.ForMissingJob(name.JobSeq);
+                }
+
                 var isSame = name.ContentHash == request.ContentHash && request.Child is null
                     && (batch is null || batches.FindByJob(name.JobSeq) == batch);
                 if (isSame || !isSuperseded)

@@ -101,6 +101,31 @@ public sealed class KnownIdTests : IDisposable
         Assert.Equal(ResultCode.Duplicate, Do(new SubmitJobs("default", ["q"], [job])).Items[0].Code);
     }
 
+    [Fact]
+    public void Cancelling_a_job_whose_block_record_is_lost_fails_instead_of_returning_not_found()
+    {
+        Do(new SubmitBlock("default", "q", Block(IdLow, 65)));
+        _shortens.LoseFirstJobOfBlock();
+        var cancel = new CancelJobs("default", [new JobRef(JobIds.FormatUuid(IdHigh, IdLow))], false);
+
+        var failure = Assert.Throws<EntryFailedException>(() => _shortens.Apply(cancel));
+
+        Assert.IsType<CorruptRecordException>(failure.InnerException);
+    }
+
+    [Fact]
+    public void Repeating_a_finished_job_whose_block_record_is_lost_fails_instead_of_creating_it_again()
+    {
+        var submit = new SubmitBlock("default", "q", Block(IdLow, 65));
+        Do(submit);
+        Succeed(65);
+        _shortens.LoseFirstJobOfBlock();
+
+        var failure = Assert.Throws<EntryFailedException>(() => _shortens.Apply(submit));
+
+        Assert.IsType<CorruptRecordException>(failure.InnerException);
+    }
+
     private ResultCode SubmitAgain(ulong id) => Do(new SubmitJobs(
         "default", ["q"], [new NewJob { Id = JobIds.FormatUuid(IdHigh, id), ContentHash = 1 }])).Items[0].Code;
 
@@ -205,6 +230,16 @@ public sealed class KnownIdTests : IDisposable
             _host.Apply(++_index, 1, new ReadOnlySequence<byte>(_writer.Finish()), null);
             return _last!.Results[0];
         }
+
+        /// <summary>Overwrites the records of the jobs 1 to 65 with a block that starts at job 2.</summary>
+        public void LoseFirstJobOfBlock() => _store.Put(new BlockRecord
+        {
+            FirstSeq = 2,
+            NamespaceId = 1,
+            QueueId = 1,
+            FirstIdKey = new NameKey(3UL << 62, IdLow),
+            Jobs = Block(IdLow, 64),
+        });
 
         /// <summary>Skips the outcomes up to a number, which would take minutes to produce.</summary>
         public void SetOutcomeCount(long count) =>
