@@ -162,7 +162,7 @@ internal sealed class JobLookup(Replica node)
         {
             for (var i = 0; i < rejections.Length; i++)
             {
-                rejections[i] = failed.Contains(RequestFingerprint.Compute(ns, jobs[i]))
+                rejections[i] = RequestFingerprint.IncludesJob(failed, ns, jobs[i])
                     ? ApiErrors.RequestSkipped(Encoding.UTF8.GetString(jobs[i].Id.Span))
                     : null;
             }

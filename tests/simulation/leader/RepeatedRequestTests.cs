@@ -1,6 +1,7 @@
 using System.Text;
 using Grpc.Core;
 using Sched.Engine;
+using Sched.Engine.Applier;
 using Sched.Server.Health;
 using Sched.Server.Jobs;
 using Sched.Server.Output;
@@ -55,6 +56,24 @@ public sealed class RepeatedRequestTests : IDisposable
 
         Assert.Equal("RECORD_CORRUPT", reasons[0]);
         Assert.All(reasons[1..], static reason => Assert.Null(reason));
+    }
+
+    [Theory]
+    [InlineData(0, 64)]
+    [InlineData(256, 256)]
+    public void Exactly_the_jobs_of_a_skipped_block_are_rejected(int start, int count)
+    {
+        var blocks = new List<SubmitBlock>();
+        _leader.Applied += applied => blocks.AddRange(applied.Entry.Commands.OfType<SubmitBlock>());
+        SubmitBlockOf(600);
+        var block = Assert.Single(blocks);
+        var skipped = block with { Jobs = block.Jobs.Slice(start, count) };
+        _leader.Runtime.FailedRequestHashes = () => [RequestFingerprint.Compute(skipped)];
+
+        var reasons = SubmitBlockOf(600);
+
+        Assert.Equal(
+            Enumerable.Range(start, count), Enumerable.Range(0, 600).Where(i => reasons[i] == "REQUEST_SKIPPED"));
     }
 
     // Returns the reason of each job's error. The result is empty if the block was accepted as a whole.
