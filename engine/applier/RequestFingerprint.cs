@@ -26,6 +26,9 @@ public static class RequestFingerprint
         }
 
         command = command is BulkStep step ? new BulkStep(step.Change, 0, [], default) : command;
+
+        // The leader authorizes each retry again, at a later sequence number.
+        command = command with { Restrictions = command.Restrictions with { MaxAuthorizedSeq = null } };
         var writer = new EntryWriter();
         writer.Begin(term: 0, clockMs: 0, level: 0);
         writer.TryAdd(proposalId: 0, caller: "", command);

@@ -2,6 +2,7 @@ using System.Text;
 using Grpc.Core;
 using Sched.Engine;
 using Sched.Engine.Applier;
+using Sched.Leader;
 using Sched.Server.Health;
 using Sched.Server.Jobs;
 using Sched.Server.Output;
@@ -74,6 +75,20 @@ public sealed class RepeatedRequestTests : IDisposable
 
         Assert.Equal(
             Enumerable.Range(start, count), Enumerable.Range(0, 600).Where(i => reasons[i] == "REQUEST_SKIPPED"));
+    }
+
+    [Fact]
+    public void A_skipped_change_is_rejected_although_it_was_authorized_again_later()
+    {
+        var skipped = new CancelJobs(Namespace, [new JobRef("order-17"u8.ToArray())], Force: false)
+        {
+            Restrictions = new Restrictions { MaxAuthorizedSeq = 1 },
+        };
+        var retry = skipped with { Restrictions = new Restrictions { MaxAuthorizedSeq = 2 } };
+        _leader.Runtime.FailedRequestHashes = () => [RequestFingerprint.Compute(skipped)];
+
+        Assert.Throws<RequestSkippedException>(
+            () => _leader.Run(async () => await _leader.Runtime.ProposeAsync("test", retry)));
     }
 
     // Returns the reason of each job's error. The result is empty if the block was accepted as a whole.
