@@ -81,7 +81,6 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var condition = CreateCondition(request.Filter, ns, Caller.FromContext(context));
-        await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
         await FamilySearch.NarrowConditionAsync(node, condition, ns);
         var mapper = new JobMapper(epoch, ns);
         var page = await _searchRunner.ListJobsAsync(condition, cursor, pageSize, mapper);
@@ -96,7 +95,6 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var condition = CreateCondition(request.Filter, ns, Caller.FromContext(context));
-        await IdPrefixSearch.NarrowConditionAsync(node, condition, epoch);
         await FamilySearch.NarrowConditionAsync(node, condition, ns);
         return await _searchRunner.CountJobsAsync(condition, cursor, request.WithErrors, epoch);
     }

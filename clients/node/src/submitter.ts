@@ -231,7 +231,7 @@ function maySend(submission: Submission): boolean {
   return !submission.isSettled;
 }
 
-// A UUIDv7 starts with a timestamp, which allows searching for jobs by ID prefix.
+// A UUIDv7 starts with a timestamp, so IDs sort by their creation time.
 function newId(): string {
   const time = Date.now().toString(16).padStart(12, "0");
   return `${time.slice(0, 8)}-${time.slice(8)}-7${randomUUID().slice(15)}`;

@@ -64,8 +64,8 @@ public sealed record JobFilter
     public string? Payload { get; init; }
 
     /// <summary>
-    /// Matches jobs whose ID starts with this string. SDK-generated IDs begin with the submission time, so a prefix of
-    /// at least eight characters limits the scan to jobs submitted around that time. Default: all jobs.
+    /// Matches jobs whose ID starts with this string. IDs have no prefix index, so add a queue or a state to shorten
+    /// the scan. Default: all jobs.
     /// </summary>
     public string? IdPrefix { get; init; }
 

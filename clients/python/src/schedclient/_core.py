@@ -263,6 +263,6 @@ def _accepted(outcome: Outcome) -> Json:
 
 
 def _new_id() -> str:
-    """Returns a UUIDv7. It starts with a timestamp, which allows searching for jobs by ID prefix."""
+    """Returns a UUIDv7. It starts with a timestamp, so IDs sort by their creation time."""
     now, bits = f"{time.time_ns() // 1_000_000:012x}", os.urandom(10).hex()
     return f"{now[:8]}-{now[8:]}-7{bits[:3]}-{'89ab'[int(bits[3], 16) & 3]}{bits[4:7]}-{bits[7:19]}"
