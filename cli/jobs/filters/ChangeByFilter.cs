@@ -15,6 +15,10 @@ internal sealed class ChangeByFilter(CommandContext context, JobChange change, J
 
     private readonly DateTimeOffset _now = context.Environment.Time.GetUtcNow();
 
+    // A filter for failed jobs matches EXPIRED jobs in lists and counts, but not in bulk operations.
+    private readonly JobState[] _changeable =
+        [.. change.Changeable.Where(state => !filter.Failed || state != JobState.Expired)];
+
     /// <summary>Shows how many jobs would be changed, and a few of them.</summary>
     public async Task<int> TryAsync(CancellationToken stop)
     {
@@ -69,18 +73,25 @@ internal sealed class ChangeByFilter(CommandContext context, JobChange change, J
     {
         var counts = await JobCountPrinter.RunAsync(context, filter, withErrors: false, stop);
         stop.ThrowIfCancellationRequested();
-        return counts;
+        if (filter.Schedule is null || OnlyChangeable() is not { States.Count: > 0 } changeable)
+        {
+            return counts;
+        }
+
+        // Count the states that the operation searches. Unlike a wider search, a search for dead jobs also finds those
+        // of a deleted schedule with the same name.
+        var selected = await context.Client.CountAsync(changeable, progress: null, stop);
+        var unchanged = counts.States.Where(state => !selected.States.ContainsKey(state.Key));
+        return counts with { States = unchanged.Concat(selected.States).ToDictionary() };
     }
 
     private JobFilter OnlyChangeable() => filter with
     {
-        States = filter.States.Count == 0
-            ? change.Changeable
-            : [.. filter.States.Intersect(change.Changeable)],
+        States = filter.States.Count == 0 ? _changeable : [.. filter.States.Intersect(_changeable)],
     };
 
     private long CountChangeable(JobCounts counts) =>
-        counts.States.Where(state => change.Changeable.Contains(state.Key)).Sum(static state => state.Value);
+        counts.States.Where(state => _changeable.Contains(state.Key)).Sum(static state => state.Value);
 
     private string Announce(string verb, JobCounts counts)
     {
@@ -96,11 +107,11 @@ internal sealed class ChangeByFilter(CommandContext context, JobChange change, J
         return others.Length == 0 ? first : $"{first} Other matching jobs are left unchanged: {others}.{hint}";
 
         string HintOf(JobState state, string text) =>
-            text.Length > 0 && counts.States.ContainsKey(state) && !change.Changeable.Contains(state) ? $" {text}" : "";
+            text.Length > 0 && counts.States.ContainsKey(state) && !_changeable.Contains(state) ? $" {text}" : "";
     }
 
     private string States(JobCounts counts, bool isChangeable) => string.Join(", ", counts.States
-        .Where(state => change.Changeable.Contains(state.Key) == isChangeable)
+        .Where(state => _changeable.Contains(state.Key) == isChangeable)
         .OrderBy(static state => state.Key)
         .Select(static state => $"{Count(state.Value)} {JobOutput.Show(state.Key)}"));
 

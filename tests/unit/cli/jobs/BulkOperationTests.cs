@@ -164,6 +164,38 @@ public sealed class BulkOperationTests
     }
 
     [Fact]
+    public async Task A_delete_of_failed_jobs_does_not_count_expired_jobs()
+    {
+        _terminal.Cluster.Serve = static call => call.Method switch
+        {
+            "CountJobs" => new CountJobsResponse { States = { Count(JobState.Dead, 2), Count(JobState.Expired, 5) } },
+            _ => new ListJobsResponse(),
+        };
+
+        Assert.Equal(0, await _terminal.RunAsync("job delete --failed --finished --dry-run -o json"));
+
+        using var json = JsonDocument.Parse(_terminal.Out);
+        Assert.Equal(2, json.RootElement.GetProperty("count").GetInt64());
+    }
+
+    [Fact]
+    public async Task The_runs_of_a_schedule_are_counted_in_the_states_that_the_operation_searches()
+    {
+        _terminal.Cluster.Serve = static call => call.Method switch
+        {
+            "CountJobs" when call.Request<CountJobsRequest>().Filter.States.Contains(JobState.Succeeded) =>
+                new CountJobsResponse { States = { Count(JobState.Dead, 1), Count(JobState.Succeeded, 5) } },
+            "CountJobs" => new CountJobsResponse { States = { Count(JobState.Dead, 3) } },
+            _ => new ListJobsResponse(),
+        };
+
+        Assert.Equal(0, await _terminal.RunAsync("job cancel --schedule report --finished --dry-run -o json"));
+
+        using var json = JsonDocument.Parse(_terminal.Out);
+        Assert.Equal(3, json.RootElement.GetProperty("count").GetInt64());
+    }
+
+    [Fact]
     public async Task A_filter_with_no_matches_changes_nothing_and_succeeds()
     {
         _terminal.Cluster.Serve = static _ => new CountJobsResponse();
