@@ -1,5 +1,4 @@
 using System.Buffers;
-using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Sched.Dashboard;
@@ -21,8 +20,6 @@ internal sealed class JsonTranscoder(
     public const string OpenApiPath = "/v1/openapi.json";
 
     private const int MaxBodyBytes = 4 << 20;
-    private const string IdempotencyKeyHeader = "Idempotency-Key";
-    private const string IdFieldName = "id";
 
     private static readonly Lazy<SharedBytes> OpenApiDocument =
         new(static () => new SharedBytes(OpenApiGenerator.GenerateJson()));
@@ -56,7 +53,7 @@ internal sealed class JsonTranscoder(
             RoleFilter.ThrowIfDenied(GetRpcPath(route), principal);
             var malformedJobs = new MalformedJobs();
             var request = malformedJobs.CreateRequest(route, path, context.Request.Query, await ReadBodyAsync(context));
-            ApplyIdempotencyKey(context, request, route);
+            IdempotencyKey.Apply(context.Request, route, request);
             TraceHeaders.CopyToJobs(context.Request, request);
             if (route.IsEventStream)
             {
@@ -162,19 +159,5 @@ internal sealed class JsonTranscoder(
         var body = isTooLarge ? [] : buffer.ToArray();
         reader.AdvanceTo(buffer.End);
         return isTooLarge ? throw ApiErrors.BodyTooLarge(MaxBodyBytes).ToException() : body;
-    }
-
-    // If the request has no ID, uses the Idempotency-Key header instead, so that an HTTP library's automatic retries
-    // are deduplicated.
-    private static void ApplyIdempotencyKey(HttpContext context, IMessage request, HttpRoute route)
-    {
-        var named = route.BodyField is "" or "*"
-            ? request
-            : (IMessage)request.Descriptor.FindFieldByName(route.BodyField).Accessor.GetValue(request);
-        if (context.Request.Headers[IdempotencyKeyHeader] is [{ Length: > 0 } key]
-            && named?.Descriptor.FindFieldByName(IdFieldName)?.Accessor is { } id && id.GetValue(named) is "")
-        {
-            id.SetValue(named, key.Trim('"'));
-        }
     }
 }

@@ -170,6 +170,31 @@ public sealed class HttpWorkerTests(OneNode node) : IDisposable
         Assert.Equal(("order-17", true), ((string)first["id"]!, (bool)second["duplicate"]!));
     }
 
+    [Fact]
+    public async Task The_idempotency_key_names_the_jobs_of_a_list_that_have_no_ID()
+    {
+        const string Jobs = """
+            {"jobs": [{"type": "t", "queue": "keyed", "id": "keyed-own"}, {"type": "t", "queue": "keyed"}]}
+            """;
+
+        await _http.PostAsync("/v1/jobs:submit", Jobs, ("Idempotency-Key", "keyed"));
+        var (_, second) = await _http.PostAsync("/v1/jobs:submit", Jobs, ("Idempotency-Key", "keyed"));
+
+        var (own, derived) = (second["results"]![0]!["submitted"]!, second["results"]![1]!["submitted"]!);
+        Assert.Equal(("keyed-own", "keyed.1"), ((string)own["id"]!, (string)derived["id"]!));
+        Assert.True((bool)derived["duplicate"]!);
+    }
+
+    [Theory]
+    [InlineData("/v1/jobs:requeue", """{"ids": ["no-such-job"]}""", "key")]
+    [InlineData("/v1/jobs", """{"type": "t", "queue": "keyed"}""", "\"\"")]
+    public async Task An_idempotency_key_that_cannot_be_honored_is_rejected(string path, string body, string key)
+    {
+        var (status, answer) = await _http.PostAsync(path, body, ("Idempotency-Key", key));
+
+        Assert.Equal((HttpStatusCode.BadRequest, "INVALID_FIELD"), (status, (string?)answer["reason"]));
+    }
+
     [Theory]
     [InlineData("POST /v1/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{\"type\":",
         "10 s")]

@@ -1,0 +1,61 @@
+using Google.Protobuf;
+using Sched.V1;
+
+namespace Sched.Server.Http;
+
+/// <summary>
+/// The <c>Idempotency-Key</c> header, which HTTP libraries send to make their automatic retries safe. A request with
+/// the header is either safe to repeat, or rejected.
+/// </summary>
+internal static class IdempotencyKey
+{
+    private const string Header = "Idempotency-Key";
+    private const string IdFieldName = "id";
+
+    /// <summary>Derives the IDs that a request lacks from its header, if it has one.</summary>
+    public static void Apply(HttpRequest http, HttpRoute route, IMessage request)
+    {
+        var values = http.Headers[Header];
+        if (values.Count == 0)
+        {
+            return;
+        }
+
+        var key = values.ToString().Trim('"');
+        if (values.Count > 1 || key.Length == 0)
+        {
+            throw ApiErrors.InvalidField(Header, "it is empty or repeated. Send exactly one key.").ToException();
+        }
+
+        if (RpcOptions.Find(RpcOptions.PathOf(route.RpcMethod)) is { IsIdempotent: false })
+        {
+            throw ApiErrors.InvalidField(
+                Header, $"{route.RpcMethod.Name} cannot recognize a retry. Remove the header.").ToException();
+        }
+
+        if (request is SubmitJobsRequest many)
+        {
+            foreach (var (position, job) in many.Jobs.Index())
+            {
+                SetIdIfEmpty(job, $"{key}.{position}");
+            }
+        }
+        else if (route.BodyField is "" or "*")
+        {
+            SetIdIfEmpty(request, key);
+        }
+        else if (request.Descriptor.FindFieldByName(route.BodyField).Accessor.GetValue(request) is IMessage body)
+        {
+            SetIdIfEmpty(body, key);
+        }
+    }
+
+    private static void SetIdIfEmpty(IMessage message, string id)
+    {
+        if (message.Descriptor.FindFieldByName(IdFieldName)?.Accessor is { } accessor
+            && accessor.GetValue(message) is "")
+        {
+            accessor.SetValue(message, id);
+        }
+    }
+}
