@@ -279,7 +279,8 @@ public enum FollowUpKind : byte
 /// <param name="FollowUp">Identifies the follow-up and its predecessor.</param>
 /// <param name="Code">Why it was rejected.</param>
 /// <param name="RejectedAtMs">When it was rejected, on the steady clock.</param>
-public sealed record RejectedFollowUp(FollowUp FollowUp, ResultCode Code, long RejectedAtMs)
+/// <param name="NamespaceNumber">Its namespace; 0 if rejected at feature level 1, whose snapshots omit it.</param>
+public sealed record RejectedFollowUp(FollowUp FollowUp, ResultCode Code, long RejectedAtMs, uint NamespaceNumber)
 {
     /// <summary>Whether this result code means that the follow-up was rejected.</summary>
     public static bool IsRejection(ResultCode code) => code is not (

@@ -11,7 +11,7 @@ internal sealed partial class RunHistory
     private readonly SortedSet<(long Seq, long Number, FollowUpKind Kind, uint Queue)> _pendingFollowUps = [];
     private readonly FollowUpsByNamespace _followUpsByNamespace = new();
 
-    // How many rejected follow-ups are kept for display. Older rejections are dropped.
+    // How many rejected follow-ups are kept for alerts. A full list evicts from the namespace with the most.
     private const int MaxRejectedFollowUps = 100;
 
     private readonly List<RejectedFollowUp> _rejectedFollowUps = [];
@@ -20,10 +20,20 @@ internal sealed partial class RunHistory
     public IReadOnlyList<RejectedFollowUp> RejectedFollowUps => _rejectedFollowUps;
 
     /// <summary>Records that a follow-up was rejected. It is not retried.</summary>
-    public void RecordFollowUpRejection(in FollowUp followUp, ResultCode code)
+    public void RecordFollowUpRejection(in FollowUp followUp, ResultCode code, uint ns)
     {
-        _rejectedFollowUps.RemoveRange(0, _rejectedFollowUps.Count < MaxRejectedFollowUps ? 0 : 1);
-        _rejectedFollowUps.Add(new RejectedFollowUp(followUp, code, entry.SteadyMs));
+        var owner = entry.FeatureLevel >= FeatureLevels.Version1 ? ns : 0;
+        _rejectedFollowUps.Add(new RejectedFollowUp(followUp, code, entry.SteadyMs, owner));
+        if (_rejectedFollowUps.Count > MaxRejectedFollowUps)
+        {
+            var order = new EvictionOrder<uint, int>();
+            for (var i = 0; i < _rejectedFollowUps.Count; i++)
+            {
+                order.Add(_rejectedFollowUps[i].NamespaceNumber, i);
+            }
+
+            _rejectedFollowUps.RemoveAt(order.Next);
+        }
     }
 
     /// <summary>

@@ -22,13 +22,14 @@ internal sealed partial class RunHistory : ISnapshotPart
         fields.Serialize(RewindSegmentStartPages);
         fields.SerializeList(
             _rejectedFollowUps,
-            new RejectedFollowUp(new FollowUp(0, 0, 0), default, 0),
-            static (ref fields, rejected) => new RejectedFollowUp(
+            new RejectedFollowUp(new FollowUp(0, 0, 0), default, 0, 0),
+            (ref fields, rejected) => new RejectedFollowUp(
                 new FollowUp(
                     fields.Serialize(rejected.FollowUp.ParentSeq), fields.Serialize(rejected.FollowUp.OutcomeNumber),
                     fields.Serialize(rejected.FollowUp.Kind)),
                 fields.Serialize(rejected.Code),
-                fields.Serialize(rejected.RejectedAtMs)),
+                fields.Serialize(rejected.RejectedAtMs),
+                entry.FeatureLevel >= FeatureLevels.Version1 ? fields.Serialize(rejected.NamespaceNumber) : 0),
             _rejectedFollowUps.Add);
     }
 

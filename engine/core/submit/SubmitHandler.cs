@@ -65,7 +65,7 @@ internal sealed partial class SubmitHandler(
         var isRejected = RejectedFollowUp.IsRejection(result.Code);
         if (isRejected)
         {
-            history.RecordFollowUpRejection(followUp, result.Code);
+            history.RecordFollowUpRejection(followUp, result.Code, ns?.Number ?? 0);
         }
 
         if (batch is not null && result.Code == ResultCode.Done)

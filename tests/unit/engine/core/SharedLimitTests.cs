@@ -82,6 +82,28 @@ public sealed class SharedLimitTests
         Assert.Equal(ResultCode.TooManyQueues, cluster.Apply(new PutQueue("greedy", "r", RunPolicy.Default)).Code);
     }
 
+    [Theory]
+    [InlineData(FeatureLevels.Initial, 2)]
+    [InlineData(FeatureLevels.Version1, 1)]
+    public void From_feature_level_2_rejected_follow_ups_evict_from_the_namespace_with_the_most(int level, long oldest)
+    {
+        using var cluster = new NearLimitEngine(level);
+        cluster.Apply(new PutNamespace("flood", true));
+        cluster.Apply(Open("flood", 1));
+        var tooLate = new NewJob { DueMs = Limits.MaxDueMs + 1 };
+
+        SubmitFollowUp(cluster, "default", session: 1, tooLate);
+        for (var i = 0; i < 100; i++)
+        {
+            SubmitFollowUp(cluster, "flood", session: 2, tooLate);
+        }
+
+        var rejected = cluster.Engine.History.RejectedFollowUps;
+        Assert.Equal((100, oldest), (rejected.Count, rejected[0].FollowUp.ParentSeq));
+        using var restored = SnapshotBytes.Of(cluster.Engine).Restore(cluster.Store);
+        Assert.Equal(rejected, restored.History.RejectedFollowUps);
+    }
+
     [Fact]
     public void Many_applications_in_many_namespaces_evict_only_their_own_audit_events()
     {
@@ -206,6 +228,18 @@ public sealed class SharedLimitTests
         var run = cluster.Occur(ScheduleOverlap.AllowAll, 1, OccurrenceKind.OnTime).LiveRunSeqs[0];
 
         Assert.Equal(ResultCode.Done, cluster.Apply(OpenBatch("run") with { Run = run }).Code);
+    }
+
+    // Runs a job that has a follow-up, and then submits the follow-up as the leader would.
+    private static ResultCode SubmitFollowUp(NearLimitEngine cluster, string ns, uint session, NewJob followUp)
+    {
+        cluster.Apply(new SubmitJobs(ns, ["q"], [new NewJob { Spec = new JobSpec { OnSuccess = "f"u8.ToArray() } }]));
+        cluster.Apply(new GrantLeases(session, 1, 1, long.MaxValue));
+        var block = cluster.Effects.GrantedLeases.Single();
+        var success = new AckItem(block.Runs[0].Seq, block.FirstToken, AckType.Success, default);
+        cluster.Apply(new AckRuns(session, default, 0, default, [success]));
+        var job = followUp with { SourceFollowUp = cluster.Effects.FollowUpsToSubmit.Single() };
+        return cluster.Apply(new SubmitJobs(ns, ["q"], [job])).Items[0].Code;
     }
 
     private static OpenBatch OpenBatch(string name) => new("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) });
