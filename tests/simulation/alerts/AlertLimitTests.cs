@@ -50,6 +50,20 @@ public sealed class AlertLimitTests : IDisposable
     }
 
     [Fact]
+    public void Jobs_without_a_handler_evict_only_those_of_the_namespace_with_the_most()
+    {
+        _cluster.Leader.Run(() => _cluster.Leader.PutNamespaceAsync("flood"));
+        var (quiet, flood) = (LeaseJobs("default", 1), LeaseJobs("flood", 100));
+
+        _cluster.Returned.RecordAcks(
+            quiet.Concat(flood).Select(static seq => new AckItem(seq, default, AckType.UnsupportedType, default)));
+
+        var tracked = _cluster.Returned.UnsupportedTypeJobSeqs;
+        Assert.Equal(100, tracked.Length);
+        Assert.Contains(quiet[0], tracked);
+    }
+
+    [Fact]
     public void A_node_alert_evicts_even_the_only_alert_of_a_namespace()
     {
         var firing = Enumerable.Range(0, Limits.MaxFiringAlerts).SelectMany(static i => AlertsOf($"n{i}", 1));
@@ -115,6 +129,20 @@ public sealed class AlertLimitTests : IDisposable
 
     private static Alert[] AlertsOf(string space, int count) =>
         [.. Enumerable.Range(0, count).Select(i => new Alert(new AlertKey(space, Kind, $"q{i}"), i, 1))];
+
+    private long[] LeaseJobs(string space, int count)
+    {
+        long[] seqs = [];
+        _cluster.Leader.Run(async () =>
+        {
+            seqs = await _cluster.Leader.SubmitAsync(space, "q", count);
+            var open = new OpenSession(new SessionId(1, (ulong)count), space, ["q"], Limits.MaxSessionTtlMs, space);
+            var session = (uint)(await _cluster.Leader.Runtime.ProposeAsync("test", open)).Result.ReturnValue;
+            var grant = new GrantLeases(session, count, count, long.MaxValue);
+            Assert.Equal(count, (await _cluster.Leader.Runtime.ProposeAsync("test", grant)).Result.ReturnValue);
+        });
+        return seqs;
+    }
 
     private void Propose(Command command) => _cluster.Leader.Run(async () =>
         Assert.Equal(ResultCode.Done, (await _cluster.Leader.Runtime.ProposeAsync("test", command)).Result.Code));
