@@ -24,9 +24,10 @@ internal sealed class PolicyTable
         _indexByPolicy.ContainsKey((ns, policy)) || CountInNamespace(ns) < Limits.MaxPoliciesPerNamespace;
 
     /// <summary>
-    /// Interns a policy and increments its reference count. Returns false if the namespace has too many policies.
+    /// Interns a policy and increments its reference count. Returns false if the namespace has too many policies,
+    /// unless <paramref name="ignoreLimit"/> is set.
     /// </summary>
-    public bool TryInternPolicy(uint ns, RunPolicy policy, out int index)
+    public bool TryInternPolicy(uint ns, RunPolicy policy, out int index, bool ignoreLimit = false)
     {
         if (_indexByPolicy.TryGetValue((ns, policy), out index))
         {
@@ -34,7 +35,7 @@ internal sealed class PolicyTable
             return true;
         }
 
-        if (CountInNamespace(ns) >= Limits.MaxPoliciesPerNamespace)
+        if (!ignoreLimit && CountInNamespace(ns) >= Limits.MaxPoliciesPerNamespace)
         {
             return false;
         }

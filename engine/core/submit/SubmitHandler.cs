@@ -211,8 +211,11 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(code);
         }
 
+        // A follow-up was accepted with its predecessor, and nobody could submit it again after a rejection.
+        var ignoreLimit = request.SourceFollowUp is not null && entry.FeatureLevel >= FeatureLevels.Version1;
         var policy = -1;
-        if (request.Spec.Policy is { } requested && !runs.Policies.TryInternPolicy(ns.Number, requested, out policy))
+        if (request.Spec.Policy is { } requested
+            && !runs.Policies.TryInternPolicy(ns.Number, requested, out policy, ignoreLimit))
         {
             return new ItemResult(ResultCode.TooManyPolicies);
         }

@@ -104,6 +104,19 @@ public sealed class SharedLimitTests
         Assert.Equal(rejected, restored.History.RejectedFollowUps);
     }
 
+    [Theory]
+    [InlineData(FeatureLevels.Initial, ResultCode.TooManyPolicies)]
+    [InlineData(FeatureLevels.Version1, ResultCode.Done)]
+    public void From_feature_level_2_a_follow_up_may_exceed_the_policy_limit(int level, ResultCode expected)
+    {
+        using var cluster = new NearLimitEngine(level);
+        var job = new NewJob { Spec = new JobSpec { Policy = new RunPolicy(1, 1, 1) } };
+        cluster.Policies = Limits.MaxPoliciesPerNamespace;
+
+        Assert.Equal(ResultCode.TooManyPolicies, cluster.Submit(1, job).Items[0].Code);
+        Assert.Equal(expected, SubmitFollowUp(cluster, "default", session: 1, job));
+    }
+
     [Fact]
     public void Many_applications_in_many_namespaces_evict_only_their_own_audit_events()
     {
