@@ -78,7 +78,8 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     private static ApiError? ValidateJob(WireSpec job, string field) => ValidateTotalSize(job, field)
         ?? (ValidateFields(job, field)
             | ValidateFollowUpFields(JoinFieldPath(field, "on_success"), job.OnSuccess)
-            | ValidateFollowUpFields(JoinFieldPath(field, "on_dead"), job.OnDead));
+            | ValidateFollowUpFields(JoinFieldPath(field, "on_dead"), job.OnDead))
+        ?? FieldValidator.ValidateFollowUpHeaders(field, job);
 
     private static string JoinFieldPath(string field, string followUp) =>
         field.Length == 0 ? "" : $"{field}.{followUp}";
@@ -117,8 +118,9 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     }
 
     /// <summary>Validates the follow-up of a job or batch. Returns null if it is valid.</summary>
-    public static ApiError? ValidateFollowUp(string field, WireSpec? job) =>
-        job is null ? null : ValidateTotalSize(job, field) ?? ValidateFollowUpFields(field, job);
+    public static ApiError? ValidateFollowUp(string field, WireSpec? job) => job is null ? null
+        : ValidateTotalSize(job, field) ?? ValidateFollowUpFields(field, job)
+            ?? FieldValidator.ValidateFollowUpHeaders(field, job);
 
     // Stops at the first invalid follow-up, because an error takes much longer to build than a valid job to check.
     private static ApiError? ValidateFollowUpFields(string field, WireSpec? job) => job is null ? null

@@ -56,6 +56,45 @@ internal static class FieldValidator
     public static ApiError? ValidateMap(string field, MapField<string, string> map) =>
         ToError(field, FieldRules.CheckMap(map));
 
+    /// <summary>
+    /// Validates the headers that each of a job's follow-ups will have, including those that it inherits. A follow-up
+    /// with too many could not submit children, which inherit them in turn.
+    /// </summary>
+    public static ApiError? ValidateFollowUpHeaders(string field, V1.JobSpec job) =>
+        FindExcessHeaders(job, job.Headers) is { } excess
+            ? ApiErrors.InvalidField(
+                $"{field}.{excess.Path}",
+                $"together with the headers that it inherits from its predecessor, {excess.Problem}")
+            : null;
+
+    private static (string Path, string Problem)? FindExcessHeaders(
+        V1.JobSpec job, IReadOnlyDictionary<string, string> headers) =>
+        FindExcessHeaders("on_success", job.OnSuccess, headers) ?? FindExcessHeaders("on_dead", job.OnDead, headers);
+
+    private static (string Path, string Problem)? FindExcessHeaders(
+        string field, V1.JobSpec? followUp, IReadOnlyDictionary<string, string> headers)
+    {
+        if (followUp is null)
+        {
+            return null;
+        }
+
+        if (followUp.Headers.Count > 0)
+        {
+            // The cluster's own headers are not inherited.
+            var inherited = headers.Where(
+                static each => !each.Key.StartsWith("sched-", StringComparison.OrdinalIgnoreCase));
+            headers = followUp.Headers.Concat(inherited).DistinctBy(static each => each.Key, StringComparer.Ordinal)
+                .ToDictionary(StringComparer.Ordinal);
+            if (FieldRules.CheckMap(headers) is { } problem)
+            {
+                return ($"{field}.headers", problem);
+            }
+        }
+
+        return FindExcessHeaders(followUp, headers) is { } excess ? ($"{field}.{excess.Path}", excess.Problem) : null;
+    }
+
     private static ApiError? ToError(string field, string? problem) =>
         problem is null ? null : ApiErrors.InvalidField(field, problem);
 }

@@ -57,7 +57,8 @@ internal static class TraceHeaders
             return false;
         }
 
-        var fits = FieldValidator.ValidateMap("headers", job.Headers) is null;
+        var fits = FieldValidator.ValidateMap("headers", job.Headers) is null
+            && FieldValidator.ValidateFollowUpHeaders("job", job) is null;
         if (!fits)
         {
             job.Headers.Remove(name);

@@ -38,6 +38,14 @@ public sealed class JobRequestTests
             "job.on_dead.headers",
             job => job.OnDead = new V1.JobSpec { Type = "a", Headers = { [JobBody.DroppedPayloadHeader] = "true" } }
         },
+        {
+            "job.on_success.on_dead.headers",
+            job => (job.Headers["a"], job.OnSuccess) = (new string('x', 3_000), new V1.JobSpec
+            {
+                Type = "a",
+                OnDead = new V1.JobSpec { Type = "b", Headers = { ["b"] = new string('x', 3_000) } },
+            })
+        },
         { "job.labels", job => job.Labels[""] = "nameless" },
         { "job.retry.max_attempts", job => job.Retry = new RetryPolicy { MaxAttempts = 1_001 } },
         { "job.retry.backoff", job => job.Retry = new RetryPolicy { Backoff = new Duration() } },
