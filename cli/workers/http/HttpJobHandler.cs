@@ -99,7 +99,7 @@ internal sealed partial class HttpJobHandler(
                 call.Body, Encoding.UTF8, call.Body[0] is '{' or '[' ? "application/json"
                     : Form().IsMatch(call.Body) ? "application/x-www-form-urlencoded" : "text/plain");
         }
-        else if (request.Method != HttpMethod.Get)
+        else
         {
             // Set empty content, or .NET would resend the request if the connection breaks before the response.
             request.Content = new ByteArrayContent([]);
@@ -132,6 +132,8 @@ internal sealed partial class HttpJobHandler(
             }
         }
 
+        // .NET also resends a request that has "Expect: 100-continue", even if the server has received its content.
+        request.Headers.Remove("Expect");
         using var answer = await (isNamed ? _named : _public).SendAsync(
             request, HttpCompletionOption.ResponseHeadersRead, cancelled);
 

@@ -20,6 +20,7 @@ public sealed class HttpJobResponseTests : IDisposable
     private readonly Dictionary<string, string> _jobHeaders = [];
     private (string Name, string Value)[] _headers = [];
     private bool _pausesWholeQueue;
+    private string _method = "POST";
 
     public HttpJobResponseTests()
     {
@@ -64,13 +65,31 @@ public sealed class HttpJobResponseTests : IDisposable
         Assert.Equal(pausesWholeQueue && kind == JobResultKind.RateLimited, result.PausesQueue);
     }
 
-    [Fact]
-    public async Task A_connection_lost_before_the_response_uses_an_attempt_and_is_not_resent()
+    [Theory]
+    [InlineData("POST", 0)]
+    [InlineData("POST", 1)]
+    [InlineData("GET", 0)]
+    [InlineData("GET", 1)]
+    [InlineData("DELETE", 1)]
+    public async Task A_connection_lost_before_the_response_uses_an_attempt_and_is_not_resent(
+        string method, int earlierRequests)
     {
-        var result = await CallAsync("", Ok, "");
+        _method = method;
+
+        var result = await CallAsync("", [.. Enumerable.Repeat(Ok, earlierRequests), ""]);
 
         Assert.Equal(JobResultKind.Retry, result.Kind);
-        Assert.Equal(2, _heard.Count);
+        Assert.Equal(earlierRequests + 1, _heard.Count);
+    }
+
+    [Fact]
+    public async Task An_Expect_header_of_the_worker_does_not_cause_a_resend()
+    {
+        _headers = [("Expect", "100-continue")];
+
+        await CallAsync("", "");
+
+        Assert.DoesNotContain("Expect", Assert.Single(_heard), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -134,7 +153,7 @@ public sealed class HttpJobResponseTests : IDisposable
             Headers = _headers,
             PausesWholeQueue = _pausesWholeQueue,
         };
-        var payload = new HttpJob(new Uri($"{Site}report"), "POST", body).ToPayload();
+        var payload = new HttpJob(new Uri($"{Site}report"), _method, body).ToPayload();
         var lease = new Lease { Id = "a", ContentType = HttpJob.ContentType, Payload = ByteString.CopyFrom(payload) };
         lease.Headers.Add(_jobHeaders);
         var result = JobResult.Success();
