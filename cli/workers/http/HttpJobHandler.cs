@@ -107,7 +107,7 @@ internal sealed partial class HttpJobHandler(
 
         // Each attempt has its own webhook ID. The part before the '/' is the same for all attempts, so that the
         // receiver can detect retries.
-        var id = $"{job.ExecutionId}/{job.FencingToken}";
+        var id = $"{PercentEncode(job.ExecutionId)}/{job.FencingToken}";
         var headers = signingKey is null
             ? [("webhook-id", id)]
             : WebhookSignature.HeadersOf(signingKey, id, time.GetUtcNow(), Encoding.UTF8.GetBytes(call.Body));
@@ -144,6 +144,10 @@ internal sealed partial class HttpJobHandler(
             ? JobResult.Fail($"{StatusOf(answer)} Its body was incomplete. {MayBeDone}")
             : ToResult(call, answer, body ?? []);
     }
+
+    // A header value must be ASCII, and loses its leading spaces. Encoding '%' too keeps different IDs different.
+    private static string PercentEncode(string text) => string.Concat(text.EnumerateRunes().Select(static rune =>
+        rune.Value is > ' ' and <= '~' and not '%' ? rune.ToString() : Uri.EscapeDataString(rune.ToString())));
 
     /// <summary>
     /// Reads the start of the response body. Returns null if the read fails or times out. If the job is being stopped,

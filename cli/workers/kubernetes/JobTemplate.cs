@@ -154,7 +154,9 @@ internal sealed class JobTemplate
         var list = (container["env"] ??= new JsonArray()).AsArray();
         foreach (var (name, value) in variables.Where(static variable => variable.Value.Length > 0))
         {
-            list.Insert(0, new JsonObject { ["name"] = name, ["value"] = value });
+            // Kubernetes replaces $(NAME) in a value with that variable, and $$ with $.
+            var escaped = value.Replace("$", "$$", StringComparison.Ordinal);
+            list.Insert(0, new JsonObject { ["name"] = name, ["value"] = escaped });
         }
     }
 }

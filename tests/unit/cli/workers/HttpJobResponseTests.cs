@@ -21,6 +21,7 @@ public sealed class HttpJobResponseTests : IDisposable
     private (string Name, string Value)[] _headers = [];
     private bool _pausesWholeQueue;
     private string _method = "POST";
+    private string _executionId = "ns/a";
 
     public HttpJobResponseTests()
     {
@@ -116,6 +117,19 @@ public sealed class HttpJobResponseTests : IDisposable
         Assert.DoesNotContain("Injected", _heard[0], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("ns/report/7/2031-07-01T06:00:00Z", "ns/report/7/2031-07-01T06:00:00Z")]
+    [InlineData("ns/m\u00FCller \U0001F600", "ns/m%C3%BCller%20%F0%9F%98%80")]
+    [InlineData("ns/m%C3%BCller", "ns/m%25C3%25BCller")]
+    public async Task The_webhook_ID_is_percent_encoded(string executionId, string encoded)
+    {
+        _executionId = executionId;
+
+        await CallAsync("", Ok);
+
+        Assert.Contains($"\r\nwebhook-id: {encoded}/1\r\n", Assert.Single(_heard), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_request_has_the_secret_headers_of_its_worker()
     {
@@ -155,6 +169,7 @@ public sealed class HttpJobResponseTests : IDisposable
         };
         var payload = new HttpJob(new Uri($"{Site}report"), _method, body).ToPayload();
         var lease = new Lease { Id = "a", ContentType = HttpJob.ContentType, Payload = ByteString.CopyFrom(payload) };
+        lease.ExecutionId = _executionId;
         lease.Headers.Add(_jobHeaders);
         var result = JobResult.Success();
         foreach (var _ in answers)

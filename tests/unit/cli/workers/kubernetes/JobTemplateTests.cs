@@ -124,6 +124,16 @@ public sealed class JobTemplateTests
     }
 
     [Fact]
+    public void A_job_ID_is_escaped_so_that_Kubernetes_does_not_expand_it()
+    {
+        var lease = new JobContext(new V1.Lease { Id = "$(KEY)$$", Type = "t" }, 1, "ns", "q");
+
+        var variables = OfPod("b", Containers).ToJob(lease)["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!;
+
+        Assert.Equal("$$(KEY)$$$$", (string?)Assert.Single(variables.AsArray())!["value"]);
+    }
+
+    [Fact]
     public async Task A_shell_worker_does_not_take_a_template_as_its_input()
     {
         using var worker = new CancellationTokenSource();
