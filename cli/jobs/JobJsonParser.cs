@@ -14,6 +14,7 @@ namespace Sched.Cli.Jobs;
 internal static class JobJsonParser
 {
     private const string PayloadDropped = "payload_dropped";
+    private const string QueueSettings = "queue_settings";
 
     /// <param name="line">A JSON object.</param>
     /// <param name="space">The namespace into which the job is to be submitted.</param>
@@ -67,6 +68,27 @@ internal static class JobJsonParser
             || origin.ValueKind == JsonValueKind.Null ? ""
             : origin.ValueKind == JsonValueKind.Object && origin.TryGetProperty("parent", out var id) ? id.ToString()
             : throw new UsageException("field \"child_of\" is not as 'job list' writes it.");
+    }
+
+    /// <summary>The queue's settings in a line that <see cref="Parse"/> accepts; null if it has none.</summary>
+    public static V1.JobQueueSettings? QueueSettingsOf(string line)
+    {
+        using var document = JsonDocument.Parse(line);
+        if (!document.RootElement.TryGetProperty(QueueSettings, out var value) || value.ValueKind == JsonValueKind.Null)
+        {
+            return null;
+        }
+
+        try
+        {
+            var settings = new V1.JobQueueSettings();
+            JsonReader.Read(value, settings, QueueSettings);
+            return settings;
+        }
+        catch (JsonFieldException error)
+        {
+            throw new UsageException(error, static _ => "");
+        }
     }
 
     /// <summary>Whether a line that <see cref="Parse"/> accepts was listed without its payload.</summary>

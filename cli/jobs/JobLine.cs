@@ -19,6 +19,9 @@ internal sealed record JobLine(int Number, JobRequest Job, JobState State = defa
     /// <summary>Whether <c>job list</c> wrote the line without the job's payload.</summary>
     public bool IsPayloadDropped { get; init; }
 
+    /// <summary>The settings of the job's queue when it was listed; null if the line has none.</summary>
+    public V1.JobQueueSettings? QueueSettings { get; init; }
+
     /// <summary>The ID of the job's parent; empty unless <c>job list</c> wrote the line for a child.</summary>
     public string Parent { get; init; } = "";
 

@@ -7,7 +7,8 @@ namespace Sched.Cli.Jobs;
 
 /// <summary>
 /// <c>job submit --from --new-ids</c>: submits listed jobs again that were deleted or cancelled since, and prints the
-/// outcome of every line. It never repeats a job that is known to have run, and never replaces another job.
+/// outcome of every line. It never repeats a job that is known to have run, never replaces another job, and never
+/// submits a job to a queue whose settings differ from the listed ones.
 /// </summary>
 /// <param name="allowsDuplicateRun">Whether to recover jobs that must not start twice and may have started.</param>
 internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRun)
@@ -21,8 +22,8 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
     private const string IsRejected = "rejected";
     private const string IsUnknown = "unknown";
 
-    // The queues whose jobs have one attempt by default.
-    private HashSet<string>? _singleAttemptQueues;
+    // The current settings of the namespace's queues, by name.
+    private Dictionary<string, V1.JobQueueSettings>? _queues;
 
     private sealed record Outcome(string Kind, string Reason, string Message);
 
@@ -39,10 +40,12 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
     public async Task<(JobLine Line, SubmitResult Result)[]> SubmitAsync(
         IReadOnlyList<JobLine> lines, CancellationToken stop)
     {
-        _singleAttemptQueues ??= await PrepareAsync(stop);
+        _queues ??= await PrepareAsync(stop);
         var originals = await Task.WhenAll(lines.Select(line => FindAsync(context.Client, line.Job.Id, stop)));
         var dependencies = await Task.WhenAll(lines.Select(new DependencyFinder(context.Client, stop).FindAsync));
-        var skips = lines.Select((line, i) => WhySkip(line, originals[i]) ?? WhyReject(dependencies[i])).ToArray();
+        var skips = lines
+            .Select((line, i) => WhySkip(line, originals[i]) ?? WhyRejectQueue(line) ?? WhyReject(dependencies[i]))
+            .ToArray();
         var sent = lines.Index().Where(each => skips[each.Index] is null).ToArray();
         var results = await context.Client.SubmitManyAsync(
             [.. sent.Select(each => CopyOf(each.Item.Job, dependencies[each.Index]))], stop);
@@ -81,13 +84,20 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
         }
     }
 
-    private async Task<HashSet<string>> PrepareAsync(CancellationToken stop)
+    private async Task<Dictionary<string, V1.JobQueueSettings>> PrepareAsync(CancellationToken stop)
     {
         // This requires the read role, without which the jobs of other API tokens would seem to be gone.
         await context.CallAsync(context.Jobs.ListJobsAsync(
             new() { Namespace = context.RequestedNamespace, PageSize = 1 }, cancellationToken: stop));
         var queues = await context.CallAsync(client => client.Admin.ListQueuesAsync(stop));
-        return [.. queues.Where(static queue => queue.Retry?.MaxAttempts == 1).Select(static queue => queue.Name)];
+        return queues.DistinctBy(static queue => queue.Name).ToDictionary(
+            static queue => queue.Name,
+            static queue => new V1.JobQueueSettings
+            {
+                Retry = queue.Proto.Retry,
+                RunTimeout = queue.Proto.RunTimeout,
+                Ordering = queue.Proto.Ordering,
+            });
     }
 
     private Outcome? WhySkip(JobLine line, JobInfo? original) => original switch
@@ -105,11 +115,26 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             + "job by its ID or run 'schedctl bulk discard', and repeat this command."),
         _ when line.IsChild => new(IsSkipped, JobLine.ChildReason, line.WhyNoChild),
         _ when line.IsPayloadDropped => new(IsRejected, JobLine.PayloadDroppedReason, JobLine.WhyPayloadIsMissing),
-        _ when allowsDuplicateRun || !MustNotStartTwice(line.Job) => null,
+        _ when allowsDuplicateRun || !MustNotStartTwice(line, original) => null,
         null => MayHaveRun("the cluster no longer knows whether it ran"),
         _ => line.State == JobState.Leased || original.Attempts > line.Attempts
             ? MayHaveRun("a worker has had it")
             : null,
+    };
+
+    // A submission would create a missing queue, and its namespace, with the default settings and without limits.
+    private Outcome? WhyRejectQueue(JobLine line) => (line.QueueSettings, CurrentSettingsOf(line.Job.Queue)) switch
+    {
+        (var listed, null) when line.State != JobState.Unspecified => new(
+            IsRejected, "QUEUE_GONE",
+            $"Its queue '{line.Job.Queue}' no longer exists. Create it with 'schedctl queue put', with its earlier "
+            + $"limits and settings{(listed is null ? "" : $" {Printer.Line(listed)}")}, and repeat this command."),
+        ({ } listed, { } current) when !listed.Equals(current) => new(
+            IsRejected, "QUEUE_CHANGED",
+            $"Its queue '{line.Job.Queue}' had the settings {Printer.Line(listed)}, and now has "
+            + $"{Printer.Line(current)}. Restore them with 'schedctl queue put'. Or, to run the job with the current "
+            + "settings, remove \"queue_settings\" from its line."),
+        _ => null,
     };
 
     private static Outcome? WhyReject(DependencyFinder.Dependencies found) => found.Gone is null ? null : new(
@@ -120,8 +145,16 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
     private static Outcome MayHaveRun(string why) => new(
         IsSkipped, "MAY_HAVE_RUN", $"It must not start twice, and {why}. To recover it, add --allow-duplicate-run.");
 
-    private bool MustNotStartTwice(JobRequest job) => job.Delivery == Delivery.AtMostOnce
-        || job.Retry?.MaxAttempts == 1 || _singleAttemptQueues!.Contains(job.Queue);
+    // The job may have started under the listed settings, under later settings, or in a queue that it was moved to.
+    private bool MustNotStartTwice(JobLine line, JobInfo? original) => line.Job.Delivery == Delivery.AtMostOnce
+        || line.Job.Retry?.MaxAttempts == 1
+        || HasOneAttempt(line.QueueSettings)
+        || HasOneAttempt(CurrentSettingsOf(line.Job.Queue))
+        || (original is not null && HasOneAttempt(CurrentSettingsOf(original.Queue)));
+
+    private static bool HasOneAttempt(V1.JobQueueSettings? queue) => queue?.Retry?.MaxAttempts == 1;
+
+    private V1.JobQueueSettings? CurrentSettingsOf(string queue) => _queues!.GetValueOrDefault(queue);
 
     // The cluster already has the listed version of a unique key, and would ignore it. And a job that holds the key now
     // may be newer than the listed job, so it must not be replaced.

@@ -339,6 +339,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             return new JobLine(line, job, state, attempts)
             {
                 Parent = JobJsonParser.ParentOf(text),
+                QueueSettings = recovery is null ? null : JobJsonParser.QueueSettingsOf(text),
                 IsPayloadDropped = JobJsonParser.IsPayloadDropped(text),
             };
         }

@@ -95,6 +95,16 @@ internal static class PolicyMapper
         return retry;
     }
 
+    public static JobQueueSettings ToJobQueueSettings(in QueueView queue) => new()
+    {
+        Retry = ToRetryMessage(queue.DefaultPolicy),
+        RunTimeout = ToRunTimeoutDuration(queue.EffectivePolicy.RunTimeoutMs),
+        Ordering = ToMessage(queue.Ordering),
+    };
+
+    public static Ordering ToMessage(KeyOrdering ordering) =>
+        ordering == KeyOrdering.None ? Ordering.Unspecified : (Ordering)(ordering + 1);
+
     public static UniqueRule ToUniqueRule(UniqueKey unique, long owner) => new(
         Encoding.UTF8.GetBytes(unique.Key),
         unique.Scope == V1.UniqueScope.WhilePending ? Engine.UniqueScope.WhilePending : Engine.UniqueScope.WhileActive,

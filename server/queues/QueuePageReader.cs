@@ -153,7 +153,7 @@ internal sealed class QueuePageReader(Replica node)
             Limits = PolicyMapper.ToMessage(queue.Limits),
             DeclaredLimits = PolicyMapper.ToMessage(queue.DeclaredLimits),
             Retention = PolicyMapper.ToMessage(queue.Retention),
-            Ordering = queue.Ordering == KeyOrdering.None ? Ordering.Unspecified : (Ordering)(queue.Ordering + 1),
+            Ordering = PolicyMapper.ToMessage(queue.Ordering),
             BlockedKeys = queue.BlockedKeyCount,
             Aging = queue.PriorityAgingMs == 0 ? null : Times.ToDuration(queue.PriorityAgingMs),
             TypicalDuration = DrainTimeEstimator.ToTypicalDuration(stats.MeanRunUs),

@@ -126,10 +126,11 @@ internal sealed class JobSearchRunner(Replica node)
 
     private async Task<Job> ToJobMessageAsync(FoundJob found, JobMapper mapper, JobSearch search)
     {
-        var queue = node.Host.Read(engine => engine.Queues.GetView(found.QueueId).Name);
+        var queue = node.Host.Read(engine => engine.Queues.GetView(found.QueueId));
         if (found.IsUnfinished)
         {
-            var live = mapper.MapUnfinishedJob(found.Job, queue, found.UnfinishedRun);
+            var live = mapper.MapUnfinishedJob(found.Job, queue.Name, found.UnfinishedRun);
+            live.QueueSettings = PolicyMapper.ToJobQueueSettings(in queue);
             live.Error = found.ErrorOrResultText;
             live.Prefetched = PrefetchedJobs.IsPrefetched(node, found.UnfinishedRun);
             live.HasChildren = JobLookup.HasChildren(node, found.Job.Seq);
@@ -143,7 +144,7 @@ internal sealed class JobSearchRunner(Replica node)
             return live;
         }
 
-        var ended = JobLookup.MapFinishedJob(node, mapper, found.Job, queue, found.Outcome);
+        var ended = JobLookup.MapFinishedJob(node, mapper, found.Job, queue.Name, found.Outcome);
         ended.Worker = await search.GetWorkerNameAsync(found.Outcome.Session);
         return ended;
     }

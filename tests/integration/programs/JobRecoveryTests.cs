@@ -183,6 +183,38 @@ public sealed class JobRecoveryTests
         Assert.Equal((1, "PAYLOAD_DROPPED"), (plain.ExitCode, (string?)JsonNode.Parse(plain.Out)!["reason"]));
     }
 
+    [Fact]
+    public async Task A_job_is_recovered_only_with_the_settings_that_its_queue_had()
+    {
+        const string Ordered = "{'retry':{'max_attempts':3,'backoff':'1500ms'},'ordering':'BLOCK'}";
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var (node, lines) = (cluster[0], cluster.PathOf("deleted.jsonl"));
+        using var http = JsonApi.Connect(node);
+        var api = new JsonApi(http, secret: null);
+        await api.MustAsync("PUT /v1/queues/single", "{'retry':{'max_attempts':1}}");
+        await api.MustAsync("PUT /v1/queues/ordered", Ordered);
+        await SubmitAsync(api, "single", "");
+        await SubmitAsync(api, "ordered", ",'key':'k'");
+        var listed = await RunAsync(node.Address, "job", "list", "-o", "json");
+        await File.WriteAllTextAsync(lines, listed.Out, TestContext.Current.CancellationToken);
+        await LeaseAsync(api, "single");
+        await RunAsync(node.Address, "job", "cancel", "single", "ordered", "--force");
+        await api.MustAsync("PUT /v1/queues/single", "{}");
+        await RunAsync(node.Address, "queue", "delete", "ordered", "--force", "--yes");
+
+        await ExpectAsync("ordered rejected QUEUE_GONE");
+        await api.MustAsync("PUT /v1/queues/ordered", "{}");
+        await ExpectAsync("ordered rejected QUEUE_CHANGED");
+        await api.MustAsync("PUT /v1/queues/ordered", Ordered);
+        await ExpectAsync("ordered created RECOVERED");
+
+        async Task ExpectAsync(string outcome)
+        {
+            string[] expected = [outcome, "single skipped MAY_HAVE_RUN"];
+            Assert.Equal(expected, (await RecoverAsync(node, lines)).Outcomes);
+        }
+    }
+
     private static async Task FillAsync(ScheddNode node, JsonApi api)
     {
         await node.Api.OpenBatchAsync(new OpenBatchRequest { Name = "b" });

@@ -181,7 +181,12 @@ public sealed class ListedJobTests
 
             if (call.Method is "ListQueues" or "ListJobs")
             {
-                return call.Method == "ListJobs" ? new ListJobsResponse() : new ListQueuesResponse();
+                return call.Method == "ListJobs"
+                    ? new ListJobsResponse()
+                    : new ListQueuesResponse
+                    {
+                        Queues = { new Queue { Name = Full.Queue }, new Queue { Name = Plain.Queue } },
+                    };
             }
 
             submitted.AddRange(call.Request<SubmitJobsRequest>().Jobs);
