@@ -92,10 +92,15 @@ internal static class JobJsonParser
     }
 
     /// <summary>Whether a line that <see cref="Parse"/> accepts was listed without its payload.</summary>
-    public static bool IsPayloadDropped(string line)
+    public static bool IsPayloadDropped(string line) => HasFlag(line, PayloadDropped);
+
+    /// <summary>Whether a line that <see cref="Parse"/> accepts lists a job with a predecessor result.</summary>
+    public static bool HasPredecessorResult(string line) => HasFlag(line, "has_parent_result");
+
+    private static bool HasFlag(string line, string name)
     {
         using var document = JsonDocument.Parse(line);
-        return document.RootElement.EnumerateObject().Any(static field => field.NameEquals(PayloadDropped)
+        return document.RootElement.EnumerateObject().Any(field => field.NameEquals(name)
             && field.Value.ValueKind is not (JsonValueKind.False or JsonValueKind.Null));
     }
 

@@ -11,10 +11,18 @@ internal sealed record JobLine(int Number, JobRequest Job, JobState State = defa
 {
     public const string ChildReason = "IS_CHILD";
     public const string PayloadDroppedReason = "PAYLOAD_DROPPED";
+    public const string PredecessorResultReason = "NEEDS_PREDECESSOR_RESULT";
 
     public const string WhyPayloadIsMissing =
         "The cluster no longer had its payload when it was listed, so a copy would run without it. Export the job from "
         + "a backup, or add its \"payload\" and remove \"payload_dropped\" from its line.";
+
+    public const string WhyPredecessorResultIsMissing =
+        "It is a follow-up that gets its predecessor's result, and a copy would run without that result. If its "
+        + "handler does not need the result, remove \"has_parent_result\" from its line.";
+
+    /// <summary>Whether <c>job list</c> wrote the line for a follow-up that has its predecessor's result.</summary>
+    public bool HasPredecessorResult { get; init; }
 
     /// <summary>Whether <c>job list</c> wrote the line without the job's payload.</summary>
     public bool IsPayloadDropped { get; init; }

@@ -115,6 +115,8 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             + "job by its ID or run 'schedctl bulk discard', and repeat this command."),
         _ when line.IsChild => new(IsSkipped, JobLine.ChildReason, line.WhyNoChild),
         _ when line.IsPayloadDropped => new(IsRejected, JobLine.PayloadDroppedReason, JobLine.WhyPayloadIsMissing),
+        _ when line.HasPredecessorResult =>
+            new(IsRejected, JobLine.PredecessorResultReason, JobLine.WhyPredecessorResultIsMissing),
         _ when allowsDuplicateRun || !MustNotStartTwice(line, original) => null,
         null => MayHaveRun("the cluster no longer knows whether it ran"),
         _ => line.State == JobState.Leased || original.Attempts > line.Attempts

@@ -217,6 +217,8 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         line.IsChild ? new(ErrorCode.FailedPrecondition, JobLine.ChildReason, line.WhyNoChild)
         : line.IsPayloadDropped
             ? new(ErrorCode.FailedPrecondition, JobLine.PayloadDroppedReason, JobLine.WhyPayloadIsMissing)
+        : line.HasPredecessorResult
+            ? new(ErrorCode.FailedPrecondition, JobLine.PredecessorResultReason, JobLine.WhyPredecessorResultIsMissing)
         : line.Job.After?.Jobs.FirstOrDefault(_rejectedIds.Contains) is { } dependency ? new(
             ErrorCode.NotFound,
             ErrorReasons.JobNotFound,
@@ -341,6 +343,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
                 Parent = JobJsonParser.ParentOf(text),
                 QueueSettings = recovery is null ? null : JobJsonParser.QueueSettingsOf(text),
                 IsPayloadDropped = JobJsonParser.IsPayloadDropped(text),
+                HasPredecessorResult = JobJsonParser.HasPredecessorResult(text),
             };
         }
         catch (UsageException error)

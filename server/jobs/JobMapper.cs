@@ -172,6 +172,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
             Namespace = Namespace,
             Spec = spec,
             PayloadDropped = body.IsPayloadDropped,
+            HasParentResult = !body.PredecessorResult.IsEmpty,
             SubmittedAt = Times.ToTimestamp(EpochUnixMs, job.SubmittedMs),
             ExecutionId = GetExecutionId(Namespace, in job, EpochUnixMs),
             Schedule = GetScheduleName(in job),

@@ -215,6 +215,28 @@ public sealed class JobRecoveryTests
         }
     }
 
+    [Fact]
+    public async Task A_follow_up_is_not_submitted_without_its_predecessor_result()
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var (node, lines) = (cluster[0], cluster.PathOf("deleted.jsonl"));
+        using var http = JsonApi.Connect(node);
+        var api = new JsonApi(http, secret: null);
+        await SubmitAsync(api, "price", ",'on_success':{'type':'t','queue':'ship'}");
+        await api.MustAsync($"POST /v1/leases/{await LeaseAsync(api, "price")}", "{'success':{'price':42}}");
+        await LeaseAsync(api, "ship");
+        var listed = (await RunAsync(node.Address, "job", "list", "--queue", "ship", "-o", "json")).Out;
+        await File.WriteAllTextAsync(lines, listed, TestContext.Current.CancellationToken);
+        var id = (string)JsonNode.Parse(listed)!["id"]!;
+        await RunAsync(node.Address, "job", "cancel", id, "--force");
+
+        var (code, outcomes) = await RecoverAsync(node, lines);
+        var plain = await RunAsync(node.Address, "job", "submit", "--from", lines, "-o", "json");
+
+        Assert.Equal((1, $"{id} rejected NEEDS_PREDECESSOR_RESULT"), (code, Assert.Single(outcomes)));
+        Assert.Equal((1, "NEEDS_PREDECESSOR_RESULT"), (plain.ExitCode, (string?)JsonNode.Parse(plain.Out)!["reason"]));
+    }
+
     private static async Task FillAsync(ScheddNode node, JsonApi api)
     {
         await node.Api.OpenBatchAsync(new OpenBatchRequest { Name = "b" });
