@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Sched.Sdk;
@@ -15,9 +16,17 @@ internal sealed class BatchJobIds(string writer = "")
     private readonly Lock _lock = new();
     private readonly Dictionary<ulong, int> _occurrences = [];
     private readonly SortedSet<(ulong Hash, int Occurrence)> _returnedIds = [];
+    private readonly ConditionalWeakTable<StepExecution, BatchJobIds> _steps = [];
 
     public static string Format((ulong Hash, int Occurrence) id) =>
         FormattableString.Invariant($"{id.Hash:x16}-{id.Occurrence}");
+
+    /// <summary>
+    /// Returns the IDs of a step. Each step is a writer of its own, because it can start again without the steps before
+    /// it.
+    /// </summary>
+    public BatchJobIds ForStep(StepExecution step) =>
+        _steps.GetValue(step, each => new BatchJobIds($"{writer}\0{each.Name}"));
 
     /// <summary>Returns the hash of a job's content, and a number that tells equal jobs apart.</summary>
     public (ulong Hash, int Occurrence) CreateId(JobRequest job)

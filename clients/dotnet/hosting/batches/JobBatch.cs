@@ -26,7 +26,8 @@ public sealed class JobBatch
     /// Submits a job for each message. The jobs can start before the batch is closed. A job's default ID derives from
     /// its message, queue, key, delay, priority and follow-ups, so it is a duplicate if a failed call, or the
     /// application before it reopened the batch, has added it. Each default ID takes about 50 bytes of memory. Set the
-    /// IDs of jobs that differ only in other options, such as the due time.
+    /// IDs of jobs that differ only in other options, such as the due time. Each step of a handler has its own default
+    /// IDs, and a step with a cursor must set the IDs.
     /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="messages">The messages. They are enumerated once and not buffered.</param>
@@ -34,6 +35,7 @@ public sealed class JobBatch
     /// <param name="cancellationToken">Cancels the request. Some jobs may still be submitted.</param>
     /// <returns>The number of added jobs and duplicates.</returns>
     /// <exception cref="ArgumentException">The options have an ID or a unique key.</exception>
+    /// <exception cref="InvalidOperationException">The calling step has saved a cursor, so it must set IDs.</exception>
     /// <exception cref="SchedException">
     /// A job was rejected, or no node responded. Other jobs may still have been submitted.
     /// </exception>
@@ -56,16 +58,30 @@ public sealed class JobBatch
     {
         ArgumentNullException.ThrowIfNull(messages);
         ArgumentNullException.ThrowIfNull(options);
+        var step = StepExecution.Current;
+        var ids = step is null ? _ids : _ids.ForStep(step);
         var defaultIds = new List<(ulong, int)>();
         try
         {
             return await SubmitAsync(
-                messages.Select(message => JobFor(message, options(message), defaultIds)), cancellationToken);
+                messages.Select(message => WithId(JobFor(message, options(message)))), cancellationToken);
         }
         catch
         {
-            _ids.Return(defaultIds);
+            ids.Return(defaultIds);
             throw;
+        }
+
+        JobRequest WithId(JobRequest job)
+        {
+            if (job.Id is not null)
+            {
+                return job;
+            }
+
+            ThrowIfHasCursor(step);
+            defaultIds.Add(ids.CreateId(job));
+            return job with { Id = BatchJobIds.Format(defaultIds[^1]) };
         }
     }
 
@@ -115,19 +131,26 @@ public sealed class JobBatch
         return new BatchEnqueueResult(added, duplicates);
     }
 
-    private JobRequest JobFor<T>(T message, JobOptions? options, List<(ulong, int)> defaultIds)
+    private JobRequest JobFor<T>(T message, JobOptions? options)
     {
         if (message is JobRequest { Batch: not null })
         {
             throw new ArgumentException($"The batch '{Name}' sets the Batch of its jobs. Remove it.", nameof(message));
         }
 
-        var job = _factory.For(typeof(T), message, options);
-        if (job.Id is null)
-        {
-            defaultIds.Add(_ids.CreateId(job));
-        }
+        return _factory.For(typeof(T), message, options) with { Batch = Name };
+    }
 
-        return job with { Batch = Name, Id = job.Id ?? BatchJobIds.Format(defaultIds[^1]) };
+    // A resumed step has not seen the messages before its cursor, so counting equal messages would drop a job. An ID
+    // that included the cursor would double a job instead, because two attempts can save at different positions.
+    private void ThrowIfHasCursor(StepExecution? step)
+    {
+        if (step is { HasCursor: true })
+        {
+            throw new InvalidOperationException(
+                $"Step '{step.Name}' has a cursor, so the jobs that it adds to batch '{Name}' need IDs. Without them, "
+                + "a resumed step cannot tell a new job from an equal job that it has already added. Derive each ID "
+                + "from the item: row => new() { Id = $\"{row.Line}\" }.");
+        }
     }
 }

@@ -13,11 +13,19 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
     // Protects the other fields, and keeps saves from several threads in the order of their states.
     private readonly Lock _lock = new();
     private readonly JobContext _job = job;
+    private StepExecution? _execution;
     private bool _hasReturned;
     private bool _hasWaited;
 
     // The outcome that a wait has returned since the last save.
     private WaitOutcome? _outcome;
+
+    /// <summary>The step whose body is calling; null if there is none.</summary>
+    public static RunningStep? Calling =>
+        Current.Value is { } step && !Volatile.Read(ref step._hasReturned) ? step : null;
+
+    public StepExecution Execution =>
+        LazyInitializer.EnsureInitialized(ref _execution, () => new StepExecution(this, name));
 
     /// <summary>The state of the latest save. If the cluster rejects that save, the attempt ends.</summary>
     public SavedSteps State { get; private set; } = state;
@@ -26,7 +34,7 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
     public static RunningStep Of(JobContext job, string method)
     {
         job.ThrowIfEnded();
-        return Current.Value is { } step && step._job == job && !Volatile.Read(ref step._hasReturned)
+        return Calling is { } step && step._job == job
             ? step
             : throw job.Fail($"{method} was called outside a step. Call it, and await it, inside StepAsync.");
     }
