@@ -24,7 +24,10 @@ internal struct RunRow : IRow, IKeyedRow
     /// </summary>
     public long DueMs;
 
-    /// <summary>When the run could first start. Its age and start deadline are measured from this time.</summary>
+    /// <summary>
+    /// The time from which the run's age and start deadline are measured: when it could first start, or the earlier due
+    /// time of a job that was submitted late.
+    /// </summary>
     public long FirstDueMs;
 
     /// <summary>When the run was last leased.</summary>

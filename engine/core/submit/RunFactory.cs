@@ -104,7 +104,25 @@ internal sealed class RunFactory(
             results[i] = ActivateRun(queue, in job, policy);
         }
 
+        ExpireLateArrivals(results);
         return results;
+    }
+
+    /// <summary>
+    /// Expires the jobs of a command that arrived after their start deadline. A timer would let a worker lease them
+    /// first. Call it when all jobs have joined their batches and groups.
+    /// </summary>
+    public void ExpireLateArrivals(ReadOnlySpan<ItemResult> results)
+    {
+        foreach (var result in results)
+        {
+            if (result.Code == ResultCode.Done && result.DueMs < entry.ClockMs
+                && runs.TryGetSlot(result.RunSeq, out var slot)
+                && runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
+            {
+                transitions.FinishRun(slot, RunState.Expired, default);
+            }
+        }
     }
 
     // A faster version of Begin for jobs that have no special options and are not yet due. It avoids building a record
@@ -133,7 +151,12 @@ internal sealed class RunFactory(
         var ticket = job.InitialTicket;
         transitions.MarkLive(in job, queue, policy);
         uniqueKeys.AcquireKey(in job, in claim);
-        runs.StartDeadlines.SetTimer(ticket, job.Spec.StartDeadlineMs);
+        var isLate = IsLateArrival(in job);
+        if (!isLate)
+        {
+            runs.StartDeadlines.SetTimer(ticket, job.Spec.StartDeadlineMs);
+        }
+
         if (follows is not null && queue.BlockedKeyCount > 0)
         {
             transitions.LetFollowUpBypassBlocker(queue, job.Seq, follows);
@@ -163,12 +186,43 @@ internal sealed class RunFactory(
             // the same key, which this job must not overtake.
             var slot = runs.AddRow(ticket.At(entry.RequestTimeMs), RunState.Scheduled);
             runs.EditRow(slot).DueClockEra = entry.ClockEra;
+            if (isLate)
+            {
+                CountFromDueTime(slot, job.DueMs);
+            }
+
             transitions.EnqueueRun(slot);
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
         }
 
-        ready.AddRun(queue, ticket);
+        if (isLate)
+        {
+            var slot = runs.AddRow(in ticket, RunState.Ready);
+            CountFromDueTime(slot, job.DueMs);
+            transitions.EnqueueRun(slot);
+        }
+        else
+        {
+            ready.AddRun(queue, ticket);
+        }
+
         var state = isHeld || (claim.MustWaitForHolder && !isOrdered) ? RunState.Scheduled : RunState.Ready;
         return new ItemResult(ResultCode.Done, job.Seq, state, DueMs: job.DueMs);
+    }
+
+    // Whether the job arrives after its due time, and has a limit that counts from that time. 0 is no due time.
+    private bool IsLateArrival(in JobRecord job) =>
+        job.DueMs > 0 && job.DueMs < job.SubmittedMs && entry.FeatureLevel >= FeatureLevels.Version1
+        && (job.Spec.StartDeadlineMs > 0
+            || queues.GetRunPolicy(job.Seq, job.QueueId, job.HasDefaultOptions).MaxAgeMs > 0);
+
+    // Only the start deadline and the maximum age are backdated. The run still joins the end of its queue.
+    private void CountFromDueTime(int slot, long dueMs)
+    {
+        runs.EditRow(slot).FirstDueMs = dueMs;
+        if (!runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
+        {
+            runs.StartDeadlines.SetTimer(slot);
+        }
     }
 }

@@ -45,6 +45,7 @@ internal sealed partial class SubmitHandler(
             isLimited |= SubmitOrder.IsLimitRejection(results[i].Code);
         }
 
+        runFactory.ExpireLateArrivals(results);
         return new Result(ResultCode.Done, results, []);
     }
 

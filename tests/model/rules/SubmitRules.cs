@@ -59,6 +59,19 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
                 state.NoteProgress(batch);
             }
         }
+
+        ExpireLateArrivals(result);
+    }
+
+    private void ExpireLateArrivals(Result result)
+    {
+        foreach (var item in result.Items.Where(static each => each.Code == ResultCode.Done))
+        {
+            if (state.Runs[item.RunSeq] is { IsLive: true } run && run.IsTooLateToStart(state.ClockMs))
+            {
+                state.Finish(run, RunState.Expired);
+            }
+        }
     }
 
     private static ResultCode? EarlierLimitOf(SubmitJobs submit, Result result, int[] limited, int index)
@@ -302,6 +315,12 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
 
     private void Place(ModelRun run, RunState actual)
     {
+        if (state.FeatureLevel >= FeatureLevels.Version1 && run.DueMs > 0 && run.DueMs < state.ClockMs
+            && (run.Spec.Spec.StartDeadlineMs > 0 || run.Policy.MaxAgeMs > 0))
+        {
+            (run.WasTouched, run.FirstDueMs) = (true, run.DueMs);
+        }
+
         if (run.DueMs > state.ClockMs)
         {
             run.WasTouched = run.IsWaitingForDependencies;
