@@ -114,6 +114,11 @@ internal sealed class RunFactory(
     /// </summary>
     public void ExpireLateArrivals(ReadOnlySpan<ItemResult> results)
     {
+        if (entry.FeatureLevel < FeatureLevels.Version1)
+        {
+            return;
+        }
+
         foreach (var result in results)
         {
             if (result.Code == ResultCode.Done && result.DueMs < entry.ClockMs
