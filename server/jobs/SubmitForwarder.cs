@@ -12,11 +12,7 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed class SubmitForwarder
 {
-    /// <summary>
-    /// The largest submission sent over the shared stream. Larger ones use a separate RPC, because an oversized message
-    /// would break the stream for all callers.
-    /// </summary>
-    public const int MaxSubmitBytes = 1 << 20;
+    private const int MaxSubmitBytes = 1 << 20;
 
     private readonly AsyncDuplexStreamingCall<ForwardedSubmits, ForwardedResponses> _streamCall;
     private readonly BatchingWriter<ForwardedSubmit> _submitWriter;
@@ -39,6 +35,13 @@ internal sealed class SubmitForwarder
 
     /// <summary>True once the stream is broken. Create a new instance to reconnect.</summary>
     public bool IsStreamBroken { get; private set; }
+
+    /// <summary>
+    /// Whether the leader can certainly parse a submission once it is wrapped and batched, which makes it larger and
+    /// two levels deeper. Any other needs a separate RPC, because a parse error would break the stream for all callers.
+    /// </summary>
+    public static bool CanForward(SubmitJobRequest request) =>
+        !Nesting.IsTooDeep(request.Job) && request.CalculateSize() <= MaxSubmitBytes;
 
     public async Task<SubmitJobResponse> ForwardSubmitAsync(
         SubmitJobRequest request, Caller caller, CancellationToken token)

@@ -174,8 +174,7 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
         route.BeginForward();
         try
         {
-            var response = request is SubmitJobRequest submit
-                && submit.CalculateSize() <= SubmitForwarder.MaxSubmitBytes
+            var response = request is SubmitJobRequest submit && SubmitForwarder.CanForward(submit)
                 ? (Task<TResponse>)(object)scheduler.RunAsync(() => GetSubmitForwarder(leader, leaderChanged)
                     .ForwardSubmitAsync(submit, Caller.FromContext(context), context.CancellationToken))
                 : CallLeaderAsync<TRequest, TResponse>(request, context, leader, leaderChanged);

@@ -154,6 +154,21 @@ public sealed class ClusterTests(ThreeNodes shared) : IClassFixture<ThreeNodes>
         Assert.True(await leader.HasAsync("together-399"));
     }
 
+    // The protobuf parser allows 100 levels, so some of these jobs can be parsed alone but not inside another message.
+    [Fact]
+    public async Task A_deeply_nested_job_does_not_break_the_stream_that_forwards_submits()
+    {
+        var leader = await shared.WholeAsync();
+        var follower = _cluster.Nodes.First(node => node != leader);
+        for (var followUps = 95; followUps <= 100; followUps++)
+        {
+            var chain = Enumerable.Range(0, followUps).Aggregate(
+                new JobSpec { Type = "t" }, static (next, _) => new JobSpec { Type = "t", OnSuccess = next });
+
+            Assert.Equal("INVALID_FIELD", (await Rejection.OfAsync(follower.Api.SubmitAsync(chain))).Reason);
+        }
+    }
+
     [Fact]
     public async Task A_page_of_large_jobs_can_be_read_through_any_node()
     {
