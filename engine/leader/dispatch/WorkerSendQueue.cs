@@ -17,6 +17,12 @@ internal sealed partial class WorkerSendQueue(
     IWorkerSink sink, PayloadSource payloads, Func<LeaseView[], Task> snooze, Action<long> adjustBacklog,
     ILogger logger)
 {
+    /// <summary>
+    /// The most notices and recalls that may wait for earlier leases. A resend can hold them back for minutes. Beyond
+    /// this, the connection is closed, and the worker gets those that still apply when it resumes its session.
+    /// </summary>
+    public const int MaxPendingNotices = 2 * Limits.MaxLeasesPerSession;
+
     private readonly Queue<(Action Send, long Blocks)> _pendingNotices = new();
 
     // Sequence numbers of the blocks whose payloads are being read. Only notices queued before the oldest of these
@@ -68,6 +74,10 @@ internal sealed partial class WorkerSendQueue(
     {
         _pendingNotices.Enqueue((send, _lastBlockNumber));
         SendReadyNotices();
+        if (_pendingNotices.Count > MaxPendingNotices)
+        {
+            CloseWithReason(DisconnectReason.NotLeader);
+        }
     }
 
     /// <summary>Closes the connection and sends the worker the reason.</summary>

@@ -5,8 +5,7 @@ namespace Sched.Leader;
 /// <summary>Workers that resume their session over a new connection.</summary>
 internal sealed partial class SessionTracker
 {
-    // The first resend of each queue is running.
-    private readonly Dictionary<uint, Queue<Func<Task>>> _resendsByNamespace = [];
+    private readonly Dictionary<uint, ResendQueue> _resendsByNamespace = [];
 
     private SessionConnection ResumeSession(LiveSession session, string caller, WorkerHello hello, IWorkerSink sink)
     {
@@ -87,7 +86,7 @@ internal sealed partial class SessionTracker
     }
 
     // Resends the session's leases that the reconnecting worker did not report as held, which means that it never
-    // received them. A short request can ask for megabytes again and again, so a namespace reads one block at a time.
+    // received them.
     private void RedeliverMissedLeases(
         LiveSession session, WorkerSendQueue sendQueue, List<LeaseView> leases, long[] heldTokens)
     {
@@ -98,7 +97,7 @@ internal sealed partial class SessionTracker
             foreach (var part in queue.Chunk(Limits.MaxRunsPerGrant))
             {
                 var resend = sendQueue.PrepareResend(part);
-                ResendInTurn(session.NamespaceId, async () =>
+                GetResendQueue(session).Add(session, async () =>
                 {
                     await resend();
                     if (_dispatcher.Backlog.IsNamespaceFull(session))
@@ -110,26 +109,13 @@ internal sealed partial class SessionTracker
         }
     }
 
-    private void ResendInTurn(uint ns, Func<Task> resend)
+    private ResendQueue GetResendQueue(LiveSession session)
     {
-        if (!_resendsByNamespace.TryGetValue(ns, out var resends))
+        if (!_resendsByNamespace.TryGetValue(session.NamespaceId, out var resends))
         {
-            _resendsByNamespace[ns] = resends = new Queue<Func<Task>>();
+            _resendsByNamespace[session.NamespaceId] = resends = new ResendQueue(_backgroundTasks);
         }
 
-        resends.Enqueue(resend);
-        if (resends.Count == 1)
-        {
-            _backgroundTasks.ObserveFailure(RunResendsAsync(resends));
-        }
-    }
-
-    private static async Task RunResendsAsync(Queue<Func<Task>> resends)
-    {
-        while (resends.TryPeek(out var resend))
-        {
-            await resend();
-            resends.Dequeue();
-        }
+        return resends;
     }
 }

@@ -361,6 +361,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         session.SlotCount = 0;
         session.PrefetchCount = 0;
         _dispatcher.RemoveSession(session);
+        _resendsByNamespace.GetValueOrDefault(session.NamespaceId)?.Remove(session);
     }
 
     public void Dispose()
@@ -447,9 +448,8 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         }
 
         session.IsExpiring = true;
-        _dispatcher.RemoveSession(session);
         var sendQueue = session.Connection?.SendQueue;
-        session.Connection = null;
+        DetachConnection(session);
         sendQueue?.CloseWithReason(session.CloseReason);
     }
 

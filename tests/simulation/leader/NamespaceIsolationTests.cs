@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Sched.Engine;
 using Sched.Leader;
 using Sched.Wire.Format;
@@ -50,6 +51,21 @@ public sealed class NamespaceIsolationTests : IDisposable
 
         Assert.InRange(leased * JobBytes, Max, Max + BytesInFlight);
         Assert.Single(Connect(Quiet, Task.CompletedTask).Leases);
+    }
+
+    [Fact]
+    public void A_closed_connection_is_not_retained_behind_the_resend_to_a_worker_that_does_not_read()
+    {
+        Submit(Noisy, 3 * Slots, new JobSpec { Body = new byte[JobBytes] });
+        var never = new TaskCompletionSource().Task;
+        var workers = Enumerable.Range(0, 20).Select(_ => Connect(Noisy, never, mayBeClosed: true)).ToList();
+        Resume(workers[0], never, disconnects: false);
+
+        var closed = Resume(workers[1], Task.CompletedTask, disconnects: true);
+        _leader.Rest(TimeSpan.FromSeconds(1));
+
+        GC.Collect();
+        Assert.False(closed.IsAlive);
     }
 
     [Fact]
@@ -111,10 +127,28 @@ public sealed class NamespaceIsolationTests : IDisposable
             worker.Session.SessionNumber, FencingToken.None, 0, default,
             [.. worker.Leases.Select(static each => new AckItem(each.Run.Seq, each.Token, AckType.Success, default))]));
 
-    private HoldingWorker Connect(string ns, Task reading)
+    private HoldingWorker Connect(string ns, Task reading, bool mayBeClosed = false)
     {
-        var worker = new HoldingWorker(_leader, "q") { Namespace = ns, Reading = reading };
+        var worker = new HoldingWorker(_leader, "q") { Namespace = ns, Reading = reading, MayBeClosed = mayBeClosed };
         _leader.Run(() => worker.ConnectAsync(Slots, Slots * JobBytes));
         return worker;
+    }
+
+    // Resumes a worker's session without listing its leases. Returns a weak reference to the new connection's sink.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference Resume(HoldingWorker worker, Task reading, bool disconnects)
+    {
+        var sink = new HoldingWorker(_leader, "q") { Reading = reading };
+        var hello = new WorkerHello(
+            Noisy, ["q"], "holding", "1", Limits.MaxSessionTtlMs, worker.Session.SessionIdText, [], []);
+        _leader.Run(async () =>
+        {
+            var connection = await _leader.Runtime.OpenWorkerSessionAsync("test", hello, sink);
+            if (disconnects)
+            {
+                connection.OnDisconnected();
+            }
+        });
+        return new WeakReference(sink);
     }
 }

@@ -69,6 +69,18 @@ public sealed class WorkerSendQueueTests : IDisposable
     }
 
     [Fact]
+    public void The_connection_is_closed_when_too_many_recalls_wait_for_earlier_leases()
+    {
+        _outbox.Enqueue(Block(1));
+        for (var i = 0; i <= WorkerSendQueue.MaxPendingNotices; i++)
+        {
+            _outbox.SendRecall(["mail"], []);
+        }
+
+        Assert.Equal(["ended NOT_LEADER"], _sent);
+    }
+
+    [Fact]
     public void A_notice_does_not_wait_for_the_return_of_a_corrupt_lease()
     {
         var job = new NewJob { DueIsDelay = true, Spec = new JobSpec() };
