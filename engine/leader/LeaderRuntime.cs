@@ -142,6 +142,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// <exception cref="CommitUnknownException">It is unknown whether the command was committed.</exception>
     /// <exception cref="OverloadedException">Too many commands are queued.</exception>
     /// <exception cref="FeatureNotEnabledException">The cluster's feature level is too low.</exception>
+    /// <exception cref="CommandTooLargeException">The command does not fit into a log entry.</exception>
     /// <exception cref="RequestSkippedException">The cluster previously failed to apply this request.</exception>
     public Task<AppliedCommand> ProposeAsync(string caller, Command command, string owner = "")
     {

@@ -48,6 +48,8 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
         node.Scheduler.RunAsync(async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            ThrowIf(FieldValidator.ValidateKey("kind", request.Kind)
+                | FieldValidator.ValidateKey("object", request.Object));
             var command = new SilenceAlert(new AlertKey(ns, request.Kind, request.Object), !request.Undo);
             var applied = await node.ProposeAsync(Caller.FromContext(context), command);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, $"{request.Kind} {request.Object}".TrimEnd()));

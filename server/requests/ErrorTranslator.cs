@@ -25,6 +25,7 @@ internal sealed partial class ErrorTranslator(
         CommitUnknownException => ApiErrors.CommitUnknown(),
         OverloadedException or ThrottledException => ApiErrors.Throttled(error.Message),
         FeatureNotEnabledException feature => ApiErrors.FeatureNotEnabled(feature.Message, feature.RequiredLevel),
+        CommandTooLargeException => ApiErrors.InvalidField("request", error.Message),
         RequestSkippedException => ApiErrors.RequestSkipped(""),
         CorruptStateException => ApiErrors.NodeStopping(),
         CorruptRecordException corrupt => ApiErrors.RecordCorrupt(corrupt.Message),

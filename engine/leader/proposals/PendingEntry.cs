@@ -107,8 +107,11 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 
             if (!proposal.TryHalveCommand())
             {
-                throw new InvalidOperationException(
-                    $"One item of {proposal.Command.GetType().Name} is larger than a log entry.");
+                // The leader's own commands are bounded, so for them this is a bug.
+                throw proposal.Caller == EntryHeader.LeaderCallerName
+                    ? new InvalidOperationException(
+                        $"One item of {proposal.Command.GetType().Name} is larger than a log entry.")
+                    : new CommandTooLargeException();
             }
         }
 

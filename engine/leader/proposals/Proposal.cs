@@ -124,9 +124,9 @@ internal sealed class Proposal(ulong id, string caller, Command command)
 
     public void Fail(Exception error)
     {
-        // If part of the command was already applied, do not report NotLeader, which implies that nothing was
+        // If part of the command was already applied, do not report an error that implies that nothing was
         // committed.
-        if (_completion.TrySetException(error is NotLeaderException
+        if (_completion.TrySetException(error is NotLeaderException or CommandTooLargeException
             && _appliedItemCount > 0 ? new CommitUnknownException() : error))
         {
             // Mark the exception as observed, in case the caller is no longer awaiting the task.
