@@ -41,13 +41,12 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     {
         var epochUnixMs = await node.GetEpochUnixMsAsync(cancelled);
         ThrowIfSessionQueueDiffers(hello);
-        _session = await node.Runtime.OpenWorkerSessionAsync(client, hello, this);
+        _session = await node.Runtime.OpenWorkerSessionAsync(
+            client, hello with { AuthorizeResume = () => ThrowIfSessionQueueDiffers(hello) }, this);
         Seat.Release();
         PollJobsResponse? response = null;
         try
         {
-            // A concurrent poll may have opened the session in the meantime.
-            ThrowIfSessionQueueDiffers(hello);
             _session.SetCredit(
                 hello.HeldTokens.Length - _session.LostLeaseTokens.Count + maxJobs, prefetch: 0, MaxResponseBytes);
             await WaitForJobsAsync(wait, TimeSpan.FromMilliseconds(_session.TtlMs / 3), cancelled);

@@ -81,8 +81,6 @@ internal sealed partial class WorkerConnection(
         _session = await OpenSessionAsync();
         try
         {
-            // This node may not have known the resumed session when it first authorized the hello.
-            ApiErrors.ThrowIf(AuthorizeHello(requests.Current.Hello));
             SendWelcome(_session);
             _ = ReadMessagesAsync(_session);
             await _streamEndSignal.Task;
@@ -174,6 +172,7 @@ internal sealed partial class WorkerConnection(
             var workerHello = WorkerMapper.MapMessage(hello) with
             {
                 Address = CallerHeaders.FormatAddress(http.Connection.RemoteIpAddress),
+                AuthorizeResume = () => ApiErrors.ThrowIf(AuthorizeHello(hello)),
             };
 
             // The limit on streams bounds the hellos that wait, and thousands arrive at once after an election.

@@ -210,6 +210,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         if (SessionIds.TryParse(hello.ResumeSessionId, out var id)
             && _sessions.GetValueOrDefault(FindSessionNumber(id)) is { IsExpiring: false } known)
         {
+            hello.AuthorizeResume?.Invoke();
             return ResumeSession(known, caller, hello, sink);
         }
 

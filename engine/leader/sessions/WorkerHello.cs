@@ -26,6 +26,12 @@ public sealed record WorkerHello(
     /// <summary>The worker's address, for display. Defaults to the client's name.</summary>
     public string? Address { get; init; }
 
+    /// <summary>
+    /// Called just before an open session is resumed. It throws if the caller may not have that session, which then
+    /// keeps its connection. An earlier check is not enough, because the leader may not have known the session yet.
+    /// </summary>
+    public Action? AuthorizeResume { get; init; }
+
     /// <summary>The ID for a new session. If null, the leader generates one.</summary>
     public SessionId? NewSessionId { get; init; }
 

@@ -172,6 +172,17 @@ public sealed class LongPollTests : IDisposable
     });
 
     [Fact]
+    public void A_rejected_poll_does_not_disconnect_the_poll_that_opened_the_session() => _leader.Run(async () =>
+    {
+        var first = PollAsync(Hello, 5 * Second);
+        await Assert.ThrowsAsync<RpcException>(() => PollAsync(Hello with { Queues = ["other"] }, Second));
+
+        await _leader.SubmitAsync("default", "q", jobs: 1, type: "t");
+
+        Assert.Single((await first).Jobs);
+    });
+
+    [Fact]
     public void A_poll_cannot_resume_a_session_that_has_other_queues_too() => _leader.Run(async () =>
     {
         await _leader.Runtime.OpenWorkerSessionAsync(
