@@ -26,6 +26,12 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
     /// </summary>
     public Func<HttpContext, Task>? LogIn { get; init; }
 
+    /// <summary>
+    /// Runs the function that builds and sends a request's response, or rejects the request. A form has been received
+    /// by then. Default: runs the function immediately.
+    /// </summary>
+    public Func<HttpContext, Func<Task>, Task> Admit { get; init; } = static (_, respond) => respond();
+
     /// <summary>Links jobs to their traces; null for no links.</summary>
     public TraceLinkTemplate? TraceLink { get; init; }
 
@@ -78,13 +84,23 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
     }
 
     /// <summary>Sends the login page.</summary>
-    public async Task SendLogInAsync(HttpContext context, LogInView view) =>
-        await (await _pageRenderer.DrawAsync(view)).SendAsync(context);
+    public Task SendLogInAsync(HttpContext context, LogInView view) =>
+        Admit(context, async () => await (await _pageRenderer.DrawAsync(view)).SendAsync(context));
 
     private async Task RespondAsync(
         HttpContext context, string at, Func<HttpContext, PageContext, IFormCollection, Task> answer)
     {
-        if (await Forms.ReadOwnAsync(context) is not { } form || await FindAsync(context, at) is not { } view)
+        if (await Forms.ReadOwnAsync(context) is { } form)
+        {
+            await Admit(context, () => HandleFormAsync(context, at, form, answer));
+        }
+    }
+
+    private async Task HandleFormAsync(
+        HttpContext context, string at, IFormCollection form,
+        Func<HttpContext, PageContext, IFormCollection, Task> answer)
+    {
+        if (await FindAsync(context, at) is not { } view)
         {
             return;
         }
@@ -105,7 +121,11 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
         }
     }
 
-    private async Task SendAsync<T>(HttpContext context, string at)
+    private Task SendAsync<T>(HttpContext context, string at)
+        where T : DashboardPage =>
+        Admit(context, () => DrawAndSendAsync<T>(context, at));
+
+    private async Task DrawAndSendAsync<T>(HttpContext context, string at)
         where T : DashboardPage
     {
         if (await FindAsync(context, at) is { } view)

@@ -216,7 +216,7 @@ async function refresh() {
     const text = await answer.text();
     if (start < asked) return;
     if (answer.status === 401) return location.reload(); // The login has expired.
-    if (answer.status >= 500) throw answer;
+    if (answer.status === 429 || answer.status >= 500) throw answer;
     const isWhole = answer.status === 304 || show(new DOMParser().parseFromString(text, "text/html"));
     [asked, askedAt, isAnswered, tag] = [start, startAt, true, isWhole ? answer.headers.get("ETag") : ""];
   } catch { [isAnswered, tag] = [false, ""]; }

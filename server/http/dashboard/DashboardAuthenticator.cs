@@ -30,11 +30,16 @@ internal sealed class DashboardAuthenticator(Replica node, TokenLookup tokens, I
             return new Viewer(CreateClient(context, secret: null), "");
         }
 
-        return context.Request.Cookies[GetLoginCookieName(context.Request)] is { } secret
-            && ApiTokenSecret.ParseAndHash($"Bearer {secret}", out var hash) is null
-                ? new Viewer(CreateClient(context, secret), GetPageCacheKey(secret, hash)) { HasLogin = true }
-                : null;
+        return ReadLoginCookie(context.Request) is var (secret, hash)
+            ? new Viewer(CreateClient(context, secret), GetPageCacheKey(secret, hash)) { HasLogin = true }
+            : null;
     }
+
+    /// <summary>Returns null if the request has no login that this node knows.</summary>
+    public Principal? FindPrincipal(HttpContext context) =>
+        !tokens.IsAuthRequired ? Principal.Administrator
+        : ReadLoginCookie(context.Request) is var (_, hash) ? tokens.FindPrincipal(hash)
+        : null;
 
     /// <summary>Creates a client that uses an API token, or none if the cluster does not require one.</summary>
     public SchedClient CreateClient(HttpContext context, string? secret) => new(new SchedClientOptions
@@ -80,6 +85,12 @@ internal sealed class DashboardAuthenticator(Replica node, TokenLookup tokens, I
     /// <summary>Also checks X-Forwarded-Proto, because a proxy may have terminated TLS.</summary>
     public static bool IsHttpsRequest(HttpRequest request) =>
         request.IsHttps || request.Headers["X-Forwarded-Proto"] == Uri.UriSchemeHttps;
+
+    private (string Secret, byte[] Hash)? ReadLoginCookie(HttpRequest request) =>
+        request.Cookies[GetLoginCookieName(request)] is { } secret
+        && ApiTokenSecret.ParseAndHash($"Bearer {secret}", out var hash) is null
+            ? (secret, hash)
+            : null;
 
     // Returns the cache key for rendered pages. Logins with the same user name and roles see the same content, so they
     // share a key. For an unknown secret, the key is the secret itself; it contains no spaces, so it cannot collide

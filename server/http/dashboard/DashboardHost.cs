@@ -29,6 +29,7 @@ internal static partial class DashboardHost
             new AuthFailureTracker(node.Time, self.Loggers.CreateLogger<OidcLogin>()));
         dashboard = new SchedDashboard(authenticator.FindViewer, node.Time, self.Loggers)
         {
+            Admit = new PageLimiter(node, services.GetRequiredService<Authenticator>(), authenticator).RunAsync,
             LogIn = LoginPage.RedirectToLoginAsync,
             TraceLink = node.Settings.TraceLink,
         };

@@ -21,8 +21,9 @@ internal sealed class JsonTranscoder(
 
     private const int MaxBodyBytes = 4 << 20;
 
-    private static readonly Lazy<SharedBytes> OpenApiDocument =
-        new(static () => new SharedBytes(OpenApiGenerator.GenerateJson()));
+    // A task, so that the requests that arrive while the document is generated block no threads.
+    private static readonly Lazy<Task<SharedBytes>> OpenApiDocument =
+        new(static () => Task.Run(static () => new SharedBytes(OpenApiGenerator.GenerateJson())));
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -36,7 +37,7 @@ internal sealed class JsonTranscoder(
             if (GetRawPath(context) == OpenApiPath)
             {
                 context.Response.ContentType = "application/json";
-                await OpenApiDocument.Value.SendAsync(context);
+                await (await OpenApiDocument.Value).SendAsync(context);
                 return;
             }
 

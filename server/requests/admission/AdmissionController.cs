@@ -6,8 +6,9 @@ namespace Sched.Server.Requests;
 
 /// <summary>
 /// Decides when a request may use this node, after Kubernetes API Priority and Fairness. Each class has one
-/// <see cref="SeatPool"/> for tenants and one for administrators. A request never holds seats of two classes, or on two
-/// nodes, so requests cannot deadlock. Any thread may call it.
+/// <see cref="SeatPool"/> for tenants and one for administrators. An RPC never holds seats of two classes, or on two
+/// nodes. A dashboard page keeps its seat during its RPCs, but no RPC waits for a page. So requests cannot deadlock.
+/// Any thread may call it.
 /// </summary>
 internal sealed class AdmissionController
 {
@@ -45,7 +46,7 @@ internal sealed class AdmissionController
         AdmissionClass.Ack or AdmissionClass.Poll => 256,
         AdmissionClass.Output => 64,
         AdmissionClass.Item or AdmissionClass.Cluster or AdmissionClass.Parse => 32,
-        AdmissionClass.Scan => 4,
+        AdmissionClass.Scan or AdmissionClass.Page => 4,
 
         // One rule can take two seconds.
         AdmissionClass.Calendar => 2,
