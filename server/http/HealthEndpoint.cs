@@ -31,14 +31,17 @@ internal sealed class HealthEndpoint(
     public override async Task Watch(
         HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
     {
-        var (client, isKnown) = (CallerHeaders.GetQuotaKey(context.GetHttpContext()), IsKnownService(request.Service));
+        var http = context.GetHttpContext();
+        var (client, isKnown) = (CallerHeaders.GetQuotaKey(http), IsKnownService(request.Service));
 
         // The stream keeps its request. Unknown fields are allowed in this protocol, and hold an object per two bytes.
         var knownBytes = new HealthCheckRequest { Service = request.Service }.CalculateSize();
         var bytes = knownBytes + ((request.CalculateSize() - knownBytes) / 2L * RequestMemoryEstimate.BytesPerObject);
+        var weight = RequestWeight.Compute(http.Request, RequestMemoryGuard.MaxSmallRequestBytes);
         using var reservation = new MemoryReservation();
         ApiErrors.ThrowIf(
-            reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.MaxSmallRequestBytes + bytes)
+            reservation.TryReserve(
+                _watchMemoryQuota, client, (weight * RequestMemoryGuard.MaxSmallRequestBytes) + bytes)
                 ? null
                 : ApiErrors.MemoryQuotaExceeded(client, _watchMemoryQuota.MaxPerClient));
 

@@ -122,8 +122,8 @@ internal static class ApiErrors
 
     public static ApiError TooManyStreams(string client, long streams) => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"Client {client} has reached the limit of {streams} worker streams, or all clients together have reached "
-        + $"{4 * streams}. Start fewer workers with more slots.",
+        $"Client {client} has reached the limit of {streams} worker streams and polls, or all clients together have "
+        + $"reached {4 * streams}. Large requests count as several. Start fewer workers with more slots.",
         ("limit", "streams"));
 
     public static ApiError TooManyWaiters(string client, long waiters) => new(

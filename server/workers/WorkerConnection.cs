@@ -248,6 +248,9 @@ internal sealed partial class WorkerConnection(
                 FeatureLevel = CommittedFeatureLevel,
             },
         };
+
+        // The list can have thousands of tokens, which the stream would otherwise keep until it closes.
+        session.LostLeaseTokens = [];
         _outgoingMessages.Enqueue((output => output.Write(welcome), 0));
         _queuedCount++;
         foreach (var message in waiting)

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using Grpc.Core;
-using Sched.Engine;
 using Sched.Server.Membership;
 using Sched.Server.Output;
 using Sched.V1;
@@ -21,7 +20,6 @@ internal sealed partial class WorkerEndpoint(
     // A client's quarter of this holds all acks of a session, with the largest results.
     private const long MinPendingBytes = 128L << 20;
 
-    private readonly PerClientQuota _streamQuota = new(Limits.MaxSessions);
     private readonly PerClientQuota _pendingBytesQuota =
         new(Math.Max(MinPendingBytes, node.MemoryBudget.ScaleToMemoryLimit(MaxPendingBytes)));
 
@@ -40,21 +38,9 @@ internal sealed partial class WorkerEndpoint(
         node.Scheduler.RunAsync(async () =>
         {
             var client = CallerHeaders.GetQuotaKey(context.GetHttpContext());
-            if (!_streamQuota.TryAcquire(client, 1))
-            {
-                throw ApiErrors.TooManyStreams(client, _streamQuota.MaxPerClient).ToException();
-            }
-
-            try
-            {
-                await (_leaderRelay.FindRelayTarget(context) is { } leader
-                    ? _leaderRelay.RelayStreamAsync(client, leader, requests, responses, context)
-                    : ServeStreamAsync(client, requests, responses, context));
-            }
-            finally
-            {
-                _streamQuota.Release(client, 1);
-            }
+            await (_leaderRelay.FindRelayTarget(context) is { } leader
+                ? _leaderRelay.RelayStreamAsync(client, leader, requests, responses, context)
+                : ServeStreamAsync(client, requests, responses, context));
         });
 
     /// <summary>

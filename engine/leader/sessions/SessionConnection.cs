@@ -33,7 +33,7 @@ public sealed class SessionConnection
     public bool IsResumed { get; init; }
 
     /// <summary>The fencing tokens of leases that the worker claimed on connecting but no longer holds.</summary>
-    public IReadOnlyList<long> LostLeaseTokens { get; init; } = [];
+    public IReadOnlyList<long> LostLeaseTokens { get; set; } = [];
 
     internal WorkerSendQueue SendQueue { get; }
 

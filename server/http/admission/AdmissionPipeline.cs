@@ -13,8 +13,8 @@ internal static class AdmissionPipeline
     public static readonly IReadOnlyList<Type> InterceptorTypes =
     [
         typeof(SubmissionCounter), typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(TracingInterceptor),
-        typeof(UnknownFieldInterceptor), typeof(WaitInterceptor), typeof(ForwardingInterceptor),
-        typeof(SeatInterceptor),
+        typeof(UnknownFieldInterceptor), typeof(WaitInterceptor), typeof(WorkerInterceptor),
+        typeof(ForwardingInterceptor), typeof(SeatInterceptor),
     ];
 
     /// <summary>Adds the middleware, and then one branch for each handler.</summary>

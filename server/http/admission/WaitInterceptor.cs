@@ -113,17 +113,10 @@ internal sealed class WaitInterceptor : Interceptor
         await writing;
     }
 
-    // A wait keeps its request's headers.
-    private static long ComputeQuotaWeight(HttpRequest http)
-    {
-        var chars = http.Headers.Sum(static header => 32L + header.Key.Length + header.Value.ToString().Length);
-        return 1 + (2 * sizeof(char) * chars / BytesPerWait);
-    }
-
     private async Task RunWithinQuotaAsync(ServerCallContext context, Func<Task> attempt)
     {
         var http = context.GetHttpContext();
-        var (client, weight) = (CallerHeaders.GetQuotaKey(http), ComputeQuotaWeight(http.Request));
+        var (client, weight) = (CallerHeaders.GetQuotaKey(http), RequestWeight.Compute(http.Request, BytesPerWait));
         using var scope = new WaitScope(context.CancellationToken);
         ApiErrors.ThrowIf(
             _waitQuota.TryAcquire(client, weight) ? null : ApiErrors.TooManyWaiters(client, _waitQuota.MaxPerClient));
