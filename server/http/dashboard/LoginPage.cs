@@ -16,9 +16,9 @@ internal sealed class LoginPage(
 
     public void MapRoutes(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(LoginPath, HandleGetAsync);
-        routes.MapPost(LoginPath, LogInAsync);
-        routes.MapPost("/logout", LogOutAsync);
+        routes.MapGet(LoginPath, context => getDashboard().Admit(context, () => HandleGetAsync(context)));
+        routes.MapPost(LoginPath, context => HandleFormAsync(context, form => LogInAsync(context, form)));
+        routes.MapPost("/logout", context => HandleFormAsync(context, _ => LogOutAsync(context)));
     }
 
     /// <summary>Redirects an unauthenticated request to the login page, with a return URL.</summary>
@@ -70,13 +70,16 @@ internal sealed class LoginPage(
         authenticator.FindViewer(context) is { HasLogin: false } ? RedirectToReturnPathAsync(context)
         : RenderAsync(context);
 
-    private async Task LogInAsync(HttpContext context)
+    private async Task HandleFormAsync(HttpContext context, Func<IFormCollection, Task> handle)
     {
-        if (await Forms.ReadOwnAsync(context) is not { } form)
+        if (await Forms.ReadOwnAsync(context) is { } form)
         {
-            return;
+            await getDashboard().Admit(context, () => handle(form));
         }
+    }
 
+    private async Task LogInAsync(HttpContext context, IFormCollection form)
+    {
         var (secret, rejected) = form["link"].ToString() is { Length: > 0 } link
             ? (link, "This link was already used or is over a minute old. Create a new one with: schedctl dashboard")
             : (form["token"].ToString().Trim(), null);
@@ -106,11 +109,6 @@ internal sealed class LoginPage(
 
     private async Task LogOutAsync(HttpContext context)
     {
-        if (await Forms.ReadOwnAsync(context) is null)
-        {
-            return;
-        }
-
         try
         {
             if (authenticator.FindViewer(context) is { } viewer)

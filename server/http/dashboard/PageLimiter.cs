@@ -11,7 +11,13 @@ namespace Sched.Server.Http;
 internal sealed class PageLimiter(Replica node, Authenticator authenticator, DashboardAuthenticator logins)
 {
     /// <summary>See <see cref="Sched.Dashboard.SchedDashboard.Admit"/>.</summary>
-    public async Task RunAsync(HttpContext context, Func<Task> respond)
+    /// <remarks>A request that already has its seat, such as a failed login that shows a page, keeps it.</remarks>
+    public Task RunAsync(HttpContext context, Func<Task> respond) =>
+        context.Features.Get<Caller>() is { Seat.Class: AdmissionClass.Page }
+            ? respond()
+            : RunWithSeatAsync(context, respond);
+
+    private async Task RunWithSeatAsync(HttpContext context, Func<Task> respond)
     {
         // The prefix contains a space, so that an address never uses the seats of a namespace.
         var caller = logins.FindPrincipal(context) is { } principal

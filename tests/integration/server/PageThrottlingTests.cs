@@ -48,6 +48,25 @@ public sealed class PageThrottlingTests : IAsyncDisposable
         Assert.Equal(expected, await queued);
     }
 
+    [Theory]
+    [InlineData("/login", HttpStatusCode.Unauthorized)]
+    [InlineData("/logout", HttpStatusCode.SeeOther)]
+    public async Task A_login_form_waits_for_a_seat_and_needs_only_one(string path, HttpStatusCode expected)
+    {
+        await _node.Node.WhenAsync(static engine => engine.IsBootstrapped);
+        _node.Node.TakeSeats(AnonymousCaller, AdmissionClass.Page, PageSeats - 1);
+        var release = _node.Node.TakeSeats(AnonymousCaller, AdmissionClass.Page, 1);
+        using var http = _node.Node.ConnectHttp();
+        http.DefaultRequestHeaders.Add("Origin", http.BaseAddress!.GetLeftPart(UriPartial.Authority));
+        using var form = new FormUrlEncodedContent([new("token", IssuedToken.NewSecret())]);
+        var queued = http.PostAsync(new Uri(path, UriKind.Relative), form, Stop);
+        await WhenWaitingAsync(1);
+
+        release();
+        using var response = await queued.WaitAsync(_node.Node.WaitTimeout, Stop);
+        Assert.Equal(expected, response.StatusCode);
+    }
+
     [Fact]
     public async Task A_waiting_page_is_dropped_when_its_client_leaves()
     {
