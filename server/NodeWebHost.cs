@@ -135,18 +135,21 @@ internal static class NodeWebHost
         kestrel.Limits.Http2.KeepAlivePingTimeout = KeepAlivePingDelay;
         kestrel.Limits.Http2.MaxStreamsPerConnection = 1_000;
         kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
-        kestrel.Limits.Http2.InitialStreamWindowSize = 2 << 20;
+        kestrel.Limits.Http2.InitialStreamWindowSize = RequestMemoryGuard.StreamWindowBytes;
         kestrel.Listen(settings.ApiEndPoint, options =>
         {
             limiter.ApplyToListener(options);
             if (certificate is null)
             {
                 CleartextProtocolSelector.ConfigureListener(options, RequestHeadersTimeout);
-                return;
+            }
+            else
+            {
+                options.Protocols = HttpProtocols.Http1AndHttp2;
+                options.UseHttps(certificate.CreateHandshakeOptions(settings.RequestsClientCertificates));
             }
 
-            options.Protocols = HttpProtocols.Http1AndHttp2;
-            options.UseHttps(certificate.CreateHandshakeOptions(settings.RequestsClientCertificates));
+            ConnectionWriter.ConfigureListener(options, node.Time);
         });
         if (hasPlain)
         {
@@ -154,12 +157,17 @@ internal static class NodeWebHost
             {
                 limiter.ApplyToListener(options);
                 PlainListener.ConfigureListener(options);
+                ConnectionWriter.ConfigureListener(options, node.Time);
             });
         }
 
         if (hasSocket)
         {
-            kestrel.ListenUnixSocket(settings.AdminSocketPath!, AdminSocket.ConfigureListener);
+            kestrel.ListenUnixSocket(settings.AdminSocketPath!, options =>
+            {
+                AdminSocket.ConfigureListener(options);
+                ConnectionWriter.ConfigureListener(options, node.Time);
+            });
         }
 
         kestrel.Listen(settings.PeerEndPoint, options =>

@@ -15,9 +15,6 @@ namespace Sched.Server.Http;
 internal sealed class MetricsEndpoint(
     Replica node, PeerTable peers, MetricsPipeline instruments, ClusterMetrics cluster, Authenticator authenticator)
 {
-    // The time allowed for the client to read the response.
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMinutes(1);
-
     public async Task HandleScrapeAsync(HttpContext context)
     {
         // ListenerFilter has already authenticated the caller.
@@ -38,11 +35,10 @@ internal sealed class MetricsEndpoint(
     private async Task<bool> WriteMetricsAsync(HttpContext context, Caller caller)
     {
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        using var timeout = new CancellationTokenSource(ResponseTimeout, node.Time);
         var writer = new PrometheusWriter(
             context.Response.BodyWriter,
             [new("sched_cluster", node.Settings.ClusterName), new("sched_cluster_id", peers.GetClusterId())],
-            timeout.Token);
+            context.RequestAborted);
         instruments.WriteTo(writer);
         await cluster.WriteMetricsAsync(writer, caller, context.RequestAborted);
         return true;

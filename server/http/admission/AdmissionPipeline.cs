@@ -27,11 +27,14 @@ internal static class AdmissionPipeline
             context.Features.Set(RequestClassifier.Classify(context));
             return next(context);
         });
+        var (memory, time) =
+            (services.GetRequiredService<RequestMemoryGuard>(), services.GetRequiredService<TimeProvider>());
+        application.Use((context, next) => GuardedResponseWriter.GuardResponseAsync(context, next, memory, time));
         application.Use(services.GetRequiredService<RequestRecorder>().RecordIfApiRequestAsync);
         application.Use(AbortedStreamLimiter.TrackRequestAsync);
         application.Use(ListenerFilter.CheckGrpcMethodAsync);
         application.Use(services.GetRequiredService<SeatInterceptor>().DelayRejectionAsync);
-        application.Use(services.GetRequiredService<RequestMemoryGuard>().GuardRequestAsync);
+        application.Use(memory.GuardRequestAsync);
         application.Use(services.GetRequiredService<PeerAuthenticator>().AuthorizeRequestAsync);
         application.Use(services.GetRequiredService<ListenerFilter>().FilterRequestAsync);
         application.Use(services.GetRequiredService<ParseLimiter>().LimitAsync);

@@ -14,6 +14,7 @@ internal sealed partial class ConnectionLimiter(ILogger<ConnectionLimiter> logge
     private static readonly int MaxConnections = Math.Min(2 * Engine.Limits.MaxSessions, ReadFileDescriptorLimit() / 2);
 
     private static readonly TimeSpan MinLogInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(10);
 
     private readonly PerClientQuota _connectionQuota = new(MaxConnections);
     private long _lastLogTimestamp = long.MinValue;
@@ -32,6 +33,12 @@ internal sealed partial class ConnectionLimiter(ILogger<ConnectionLimiter> logge
         try
         {
             await next(connection);
+
+            // The web server would keep the socket until the client has read its buffer, which may be never.
+            await connection.Transport.Output.CompleteAsync();
+            await Task.Delay(CloseTimeout, time, connection.ConnectionClosed)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            connection.Abort();
         }
         finally
         {

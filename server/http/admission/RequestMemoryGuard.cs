@@ -11,7 +11,8 @@ using Sched.Server.Workers;
 namespace Sched.Server.Http;
 
 /// <summary>
-/// Protects the node's memory from clients that send partial requests or do not read responses. Peers are trusted.
+/// Protects the node's memory from clients that send partial requests. Peers are trusted. The same quotas cover unread
+/// responses: see <see cref="GuardedResponseWriter"/>.
 /// </summary>
 internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticator)
 {
@@ -22,6 +23,12 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     // The largest request that is buffered without authenticating the caller. It is also the minimum memory reserved
     // for a partial request, to account for its headers and stream.
     public const int MaxSmallRequestBytes = 16 * 1024;
+
+    // The most that a client can send on an HTTP/2 stream before the node reads it.
+    public const int StreamWindowBytes = 2 << 20;
+
+    // The memory that an open reflection stream holds, with a small message.
+    private const int ReflectionStreamBytes = 4 * MaxSmallRequestBytes;
 
     private const int MaxRequestBytes = MessageReader.GrpcHeaderBytes + FieldValidator.MaxMessageBytes;
 
@@ -40,6 +47,28 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     /// </summary>
     public static TimeSpan GetSendTimeout(bool fitsQuota) => fitsQuota ? TransferTimeout : OverQuotaSendTimeout;
 
+    public static bool IsWorkerStream(HttpContext context) =>
+        RequestClass.FromContext(context).Kind == RequestKind.Grpc
+        && context.Request.Path == StreamingWorkerService.WorkRpcPath;
+
+    /// <summary>The path of the RPC that a request is for; empty if it is for none.</summary>
+    public static string GetRpcPath(HttpContext context) => RequestClass.FromContext(context).Kind switch
+    {
+        RequestKind.Grpc => context.Request.Path.Value ?? "",
+        RequestKind.HttpApi => JsonTranscoder.FindRpcPath(context),
+        _ => "",
+    };
+
+    /// <summary>Charges a request whose response waits for the client. Returns false if it exceeds the quota.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="held">Receives the reservation.</param>
+    /// <param name="principal">The caller; null if the request has not been authenticated.</param>
+    /// <param name="bytes">The size of the request's and the response's bodies.</param>
+    public bool TryReserveForResponse(HttpContext context, MemoryReservation held, Principal? principal, long bytes) =>
+        held.TryReserve(
+            principal is null ? _unauthenticatedQuota : _authenticatedQuota,
+            CallerHeaders.GetQuotaKey(context, principal), MaxSmallRequestBytes + GetExtraHeaderBytes(context) + bytes);
+
     public async Task GuardRequestAsync(HttpContext context, RequestDelegate next)
     {
         var (listener, kind) = RequestClass.FromContext(context);
@@ -49,20 +78,19 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             return;
         }
 
-        using var held = new MemoryReservation();
-        if (kind == RequestKind.Grpc && (context.Request.Path == StreamingWorkerService.WorkRpcPath
-            || MethodPermissions.IsReflection(context.Request.Path.Value)))
+        if (IsWorkerStream(context))
         {
-            context.Features.Set<IRequestBodyPipeFeature>(new MessageReader(
-                context.Request.BodyReader, reader => BufferStreamMessageAsync(context, reader, held), held));
-            await next(context);
+            await ServeStreamAsync(context, next);
             return;
         }
 
+        // No other limit covers reflection streams, so each is charged for as long as it is open.
+        var isReflection = kind == RequestKind.Grpc && MethodPermissions.IsReflection(context.Request.Path.Value);
+        using var held = new MemoryReservation();
         try
         {
-            await (kind == RequestKind.Dashboard
-                ? ReserveForFormAsync(context, held)
+            await (isReflection ? ReserveAuthenticatedAsync(context, held, ReflectionStreamBytes)
+                : kind == RequestKind.Dashboard ? ReserveForFormAsync(context, held)
                 : BufferRequestAsync(context, context.Request.BodyReader, held, isStream: false));
         }
         catch (RpcException rejected)
@@ -71,8 +99,15 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             return;
         }
 
+        await (isReflection ? ServeStreamAsync(context, next) : next(context));
+    }
+
+    private async Task ServeStreamAsync(HttpContext context, RequestDelegate next)
+    {
+        using var held = new MemoryReservation();
+        context.Features.Set<IRequestBodyPipeFeature>(new MessageReader(
+            context.Request.BodyReader, reader => BufferStreamMessageAsync(context, reader, held), held));
         await next(context);
-        await FlushLargeResponseAsync(context, held);
     }
 
     // A worker's messages are parsed on the node's scheduler, where a large one is long work.
@@ -83,12 +118,13 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     }
 
     // Reserves memory for a dashboard form without reading or authenticating it, because users have no token before
-    // they log in. The dashboard enforces its own size and time limits.
+    // they log in. The dashboard enforces its own size and time limits. A form without a length may have the largest
+    // size.
     private ValueTask ReserveForFormAsync(HttpContext context, MemoryReservation held) =>
         HttpMethods.IsPost(context.Request.Method)
         ? ReserveForSmallRequestAsync(
             context, held,
-            Math.Clamp(context.Request.ContentLength ?? MaxSmallRequestBytes, MaxSmallRequestBytes, Forms.BytesMax))
+            Math.Clamp(context.Request.ContentLength ?? Forms.BytesMax, MaxSmallRequestBytes, Forms.BytesMax))
         : ValueTask.CompletedTask;
 
     /// <summary>
@@ -145,6 +181,10 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         if (isComplete && !isStream)
         {
             ParseLimiter.SetRequestBytes(context, length);
+            if (context.Features.Get<GuardedResponseWriter>() is { } response)
+            {
+                response.RequestBodyBytes = length;
+            }
         }
 
         // Consume nothing: the gRPC library reads the complete request itself, and rejects it if it is too long.
@@ -158,12 +198,9 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         return isComplete;
     }
 
-    private static string GetRpcPath(HttpContext context) => RequestClass.FromContext(context).Kind switch
-    {
-        RequestKind.Grpc => context.Request.Path.Value ?? "",
-        RequestKind.HttpApi => JsonTranscoder.FindRpcPath(context),
-        _ => "",
-    };
+    // The memory for a URL and headers that are too large for the minimum reservation.
+    private static long GetExtraHeaderBytes(HttpContext context) =>
+        (RequestWeight.Compute(context.Request, MaxSmallRequestBytes) - 1) * MaxSmallRequestBytes;
 
     private async ValueTask ReserveMemoryAsync(HttpContext context, MemoryReservation held, long bytes)
     {
@@ -187,7 +224,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         var principal = await authenticator.AuthenticateAsync(context);
         RoleFilter.ThrowIfDenied(GetRpcPath(context), principal);
         var client = CallerHeaders.GetQuotaKey(context, principal);
-        ApiErrors.ThrowIf(held.TryReserve(_authenticatedQuota, client, bytes)
+        ApiErrors.ThrowIf(held.TryReserve(_authenticatedQuota, client, bytes + GetExtraHeaderBytes(context))
             ? null
             : ApiErrors.MemoryQuotaExceeded(client, _authenticatedQuota.MaxPerClient));
     }
@@ -198,7 +235,8 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     // Close the whole connection, because the web server would keep each rejected stream in memory for a few seconds.
     private async ValueTask ReserveForSmallRequestAsync(HttpContext context, MemoryReservation held, long bytes)
     {
-        if (held.TryReserve(_unauthenticatedQuota, CallerHeaders.GetQuotaKey(context), bytes))
+        if (held.TryReserve(
+            _unauthenticatedQuota, CallerHeaders.GetQuotaKey(context), bytes + GetExtraHeaderBytes(context)))
         {
             return;
         }
@@ -212,19 +250,5 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             context.Features.Get<IConnectionLifetimeFeature>()?.Abort();
             throw new ConnectionResetException("The client exceeded its memory quota.");
         }
-    }
-
-    /// <summary>Waits until the client has read most of a large response, and aborts the request on timeout.</summary>
-    private async ValueTask FlushLargeResponseAsync(HttpContext context, MemoryReservation held)
-    {
-        var writer = context.Response.BodyWriter;
-        if (!writer.CanGetUnflushedBytes || writer.UnflushedBytes <= MaxSmallRequestBytes)
-        {
-            return;
-        }
-
-        var fits = held.TryReserve(_authenticatedQuota, CallerHeaders.GetQuotaKey(context), writer.UnflushedBytes);
-        using var timeout = new CancellationTokenSource(GetSendTimeout(fits), node.Time);
-        await writer.FlushAsync(timeout.Token);
     }
 }

@@ -20,7 +20,7 @@ internal static class HttpResponseWriter
     /// <summary>Sends a line of text.</summary>
     public static Task SendAsync(HttpContext context, string line)
     {
-        // Do not flush here. RequestMemoryGuard flushes large responses, with a timeout for clients that read slowly.
+        // Do not flush here, so that the request has given back its seats before it waits for the client.
         Encoding.UTF8.GetBytes($"{line}\n", context.Response.BodyWriter);
         return Task.CompletedTask;
     }

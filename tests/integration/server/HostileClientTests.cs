@@ -20,6 +20,9 @@ public sealed class HostileClientTests
     private const int HalfBytes = 2_000_000;
     private const int HalvesOfClient = (125 << 20) / HalfBytes;
 
+    // Three times the node's timeout for an unread response.
+    private static readonly TimeSpan MaxResetDelay = TimeSpan.FromSeconds(30);
+
     // The checks run concurrently, because each waits for a server timeout.
     [Fact]
     public async Task Partial_requests_and_unread_responses_time_out_and_are_limited_per_client()
@@ -36,10 +39,37 @@ public sealed class HostileClientTests
         }));
 
         await Task.WhenAll(
-            A_partial_request_times_out(node), An_unread_response_times_out(node), An_unread_watch_times_out(node));
+            A_partial_request_times_out(node), An_unread_response_times_out(node), An_unread_watch_times_out(node),
+            An_unread_page_times_out(node, "/health/live"), An_unread_page_times_out(node, "/v1/unknown"),
+            An_unread_page_times_out(node, "/metrics"), An_unread_reflection_stream_times_out(node));
         await Too_many_partial_requests_are_rejected(node);
 
         Assert.Null(await node.SubmitAsync("afterwards"));
+    }
+
+    // Each request may yet send at least 1 MiB, so together they exceed both of the client's quotas.
+    [Theory]
+    [InlineData("POST", "/login")]
+    [InlineData("GET", "/files/icon.svg")]
+    public async Task Too_many_requests_without_a_length_close_the_connection(string verb, string path)
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        using var client = await RawHttp2.ConnectAsync(cluster[0].Address);
+        await client.CloseWindowsAsync();
+
+        await Assert.ThrowsAnyAsync<IOException>(async () =>
+        {
+            for (var stream = 1; stream < 600; stream += 2)
+            {
+                await client.OpenAsync(
+                    stream, verb, path, ("origin", "http://127.0.0.1"),
+                    ("content-type", "application/x-www-form-urlencoded"));
+            }
+
+            await client.ReadAsync(RawHttp2.Data);
+        });
+
+        Assert.Null(await cluster[0].SubmitAsync("afterwards"));
     }
 
     [Theory]
@@ -118,6 +148,30 @@ public sealed class HostileClientTests
         await client.GetAsync(1, "/v1/jobs/watched:watch");
 
         await client.ReadAsync(RawHttp2.Reset);
+    }
+
+    private static async Task An_unread_page_times_out(ScheddNode node, string path)
+    {
+        using var client = await RawHttp2.ConnectAsync(node.Address);
+        await client.CloseWindowsAsync();
+        await client.GetAsync(1, path);
+
+        await client.ReadAsync(RawHttp2.Reset).WaitAsync(MaxResetDelay, TestContext.Current.CancellationToken);
+    }
+
+    private static async Task An_unread_reflection_stream_times_out(ScheddNode node)
+    {
+        using var client = await RawHttp2.ConnectAsync(node.Address);
+        await client.CloseWindowsAsync();
+        await client.OpenAsync(
+            1, "POST", "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+            ("content-type", "application/grpc"), ("te", "trailers"));
+
+        // The field 'file_containing_symbol'.
+        var symbol = Encoding.ASCII.GetBytes(JobService.Descriptor.FullName);
+        await client.SendAsync(1, [0x22, (byte)symbol.Length, .. symbol]);
+
+        await client.ReadAsync(RawHttp2.Reset).WaitAsync(MaxResetDelay, TestContext.Current.CancellationToken);
     }
 
     private static async Task Too_many_partial_requests_are_rejected(ScheddNode node)

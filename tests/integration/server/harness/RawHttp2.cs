@@ -48,6 +48,12 @@ internal sealed class RawHttp2 : IDisposable
     public Task GetAsync(int stream, string path) =>
         WriteAsync(Headers, EndHeaders | EndStream, stream, Request("GET", path));
 
+    /// <summary>Sends the headers of a request whose body has no length, and leaves the stream open.</summary>
+    public Task OpenAsync(int stream, string verb, string path, params (string Name, string Value)[] headers) =>
+        WriteAsync(
+            Headers, EndHeaders, stream,
+            [.. Request(verb, path), .. headers.SelectMany(static header => Field(header.Name, header.Value))]);
+
     /// <summary>Sends a gRPC message as DATA frames.</summary>
     /// <param name="isLast">Whether to end the stream.</param>
     /// <param name="isCompressed">Whether to set the compressed flag.</param>
