@@ -24,7 +24,7 @@ internal sealed class UndoHandler(
         {
             // With a row, the run has superseded its first ticket, which must not count when the run is live again.
             var slot = mutations.GetOrAddRow(seq);
-            undo.Add(cancellation, in runs[slot]);
+            undo.Add(cancellation, in runs[slot], runs.LateRuns.GetLatenessMs(seq));
         }
 
         var code = mutations.Cancel(seq, isForced).Code;

@@ -8,6 +8,9 @@ internal struct UndoRow : IRow
     /// <summary>The job's due time when it was cancelled.</summary>
     public long DueMs;
 
+    /// <summary>See <see cref="LateRuns"/>.</summary>
+    public long LatenessMs;
+
     /// <summary>See <see cref="RunRow.DueClockEra"/>.</summary>
     public int DueClockEra;
 
@@ -33,6 +36,7 @@ internal struct UndoRow : IRow
     {
         fields.Serialize(ref Seq);
         fields.Serialize(ref DueMs);
+        fields.Serialize(ref LatenessMs);
         fields.Serialize(ref DueClockEra);
         fields.Serialize(ref NamespaceNumber);
         fields.Serialize(ref LeftSlot);

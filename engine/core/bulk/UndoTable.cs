@@ -75,13 +75,14 @@ internal sealed class UndoTable(ApplyContext entry, QueueTable queues, long maxJ
         Extend(cancellation, GraceForUndoMs, GraceForUndoMs);
 
     /// <summary>Retains a waiting run that is about to be cancelled.</summary>
-    public void Add(UndoableCancellation cancellation, in RunRow run)
+    public void Add(UndoableCancellation cancellation, in RunRow run, long latenessMs = 0)
     {
         var heap = cancellation.Heap;
         var slot = _heaps.Add(ref heap, new UndoRow
         {
             Seq = run.Seq,
             DueMs = ReadyRuns.IsParked(in run) ? run.FirstDueMs : run.DueMs,
+            LatenessMs = latenessMs,
             DueClockEra = run.DueClockEra,
             NamespaceNumber = cancellation.NamespaceNumber,
             SizeBytesLog2 = run.SizeBytesLog2,

@@ -27,6 +27,7 @@ internal sealed partial class JobMutationHandler
         var ticket = Ticket.Create(
             job.Seq, queue, cancelled.DueMs, job.Spec.Priority, job.Spec.SizeBytesLog2, TicketKind.Retry,
             job.HasDefaultOptions);
+        runs.LateRuns.Add(job.Seq, cancelled.LatenessMs);
         EnqueueRestoredRun(in ticket, cancelled.DueClockEra);
         return ResultCode.Done;
     }

@@ -144,7 +144,7 @@ internal sealed partial class JobMutationHandler(
         changed.DueClockEra = GetDueClockEra(dueMs, isDelay);
 
         transitions.EnqueueRun(slot);
-        runs.StartDeadlines.SetTimer(slot);
+        runs.StartDeadlines.Restart(slot);
     }
 
     private int GetDueClockEra(long dueMs, bool isDelay) =>

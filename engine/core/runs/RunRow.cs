@@ -25,8 +25,8 @@ internal struct RunRow : IRow, IKeyedRow
     public long DueMs;
 
     /// <summary>
-    /// The time from which the run's age and start deadline are measured: when it could first start, or the earlier due
-    /// time of a job that was submitted late.
+    /// When the run could first start. Its age and start deadline are measured from this time; see also
+    /// <see cref="LateRuns"/>.
     /// </summary>
     public long FirstDueMs;
 

@@ -25,6 +25,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         TimingWheel = new TimingWheel(pool, LiveSeqs);
         StartDeadlines = new StartDeadlines(entry, pool, this);
         RateLimitedRuns = new RateLimitedRuns(entry);
+        LateRuns = new LateRuns(entry);
     }
 
     public SeqBits LiveSeqs { get; } = new();
@@ -35,6 +36,8 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     public StartDeadlines StartDeadlines { get; }
 
     public RateLimitedRuns RateLimitedRuns { get; }
+
+    public LateRuns LateRuns { get; }
 
     public PagedTable<RunOptionsRow> OptionRows { get; } = new();
 
@@ -176,6 +179,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         Invariant.Holds(row.LeaseBlockSlot < 0);
         Invariant.Holds(row.FailureId == 0);
         RateLimitedRuns.Remove(row.Seq);
+        LateRuns.Remove(row.Seq);
         _slotBySeq.RemoveRow(slot);
         _slotAwaitingHash = -1;
     }
@@ -286,7 +290,14 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         && !row.HasDefaultOptions
         && TryGetOptionSlot(row.Seq, out var optionSlot)
         && OptionRows.GetReadOnly(optionSlot).Options.StartDeadlineMs > 0
-        && row.FirstDueMs + OptionRows.GetReadOnly(optionSlot).Options.StartDeadlineMs <= nowMs;
+        && row.FirstDueMs + GetStartWindowMs(optionSlot) <= nowMs;
+
+    /// <summary>What is left of a run's start deadline at its <see cref="RunRow.FirstDueMs"/>.</summary>
+    public long GetStartWindowMs(int optionSlot)
+    {
+        ref readonly var row = ref OptionRows.GetReadOnly(optionSlot);
+        return row.Options.StartDeadlineMs - LateRuns.GetLatenessMs(row.RunSeq);
+    }
 
     public void ReleasePolicy(int policy)
     {
@@ -305,6 +316,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         OptionRows.Dispose();
         _optionSlotBySeq.Dispose();
         RateLimitedRuns.Dispose();
+        LateRuns.Dispose();
     }
 
     public void SerializeFields(ref SnapshotFields fields)
@@ -322,6 +334,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         if (_applyContext.FeatureLevel >= FeatureLevels.Version1)
         {
             RateLimitedRuns.SerializeFields(ref fields);
+            LateRuns.SerializeFields(ref fields);
         }
     }
 }

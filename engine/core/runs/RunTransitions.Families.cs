@@ -50,6 +50,6 @@ internal sealed partial class RunTransitions
     private void RestartAge(int slot, long fromMs)
     {
         runs.EditRow(slot).FirstDueMs = fromMs;
-        runs.StartDeadlines.SetTimer(slot);
+        runs.StartDeadlines.Restart(slot);
     }
 }

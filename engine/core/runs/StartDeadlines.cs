@@ -37,8 +37,15 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
         if (runs.TryGetOptionSlot(runs[slot].Seq, out var optionSlot))
         {
             ref readonly var run = ref runs[slot];
-            SetTimer(run.Ticket.At(run.FirstDueMs), runs.OptionRows.GetReadOnly(optionSlot).Options.StartDeadlineMs);
+            SetTimer(run.Ticket.At(run.FirstDueMs), runs.GetStartWindowMs(optionSlot));
         }
+    }
+
+    /// <summary>Gives a run its whole start deadline, from its new <see cref="RunRow.FirstDueMs"/>.</summary>
+    public void Restart(int slot)
+    {
+        runs.LateRuns.Remove(runs[slot].Seq);
+        SetTimer(slot);
     }
 
     /// <summary>
@@ -48,7 +55,7 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
     public bool IsTimerCurrent(in Ticket timer) =>
         !runs.TryGetSlot(timer.Seq, out var slot)
         || (runs.TryGetOptionSlot(timer.Seq, out var optionSlot)
-            && runs[slot].FirstDueMs + runs.OptionRows.GetReadOnly(optionSlot).Options.StartDeadlineMs == timer.Due);
+            && runs[slot].FirstDueMs + runs.GetStartWindowMs(optionSlot) == timer.Due);
 
     public void OnTimerFired(in Ticket timer)
     {

@@ -193,7 +193,7 @@ internal sealed class RunFactory(
             runs.EditRow(slot).DueClockEra = entry.ClockEra;
             if (isLate)
             {
-                CountFromDueTime(slot, job.DueMs);
+                ShortenStartDeadline(slot, in job);
             }
 
             transitions.EnqueueRun(slot);
@@ -203,7 +203,7 @@ internal sealed class RunFactory(
         if (isLate)
         {
             var slot = runs.AddRow(in ticket, RunState.Ready);
-            CountFromDueTime(slot, job.DueMs);
+            ShortenStartDeadline(slot, in job);
             transitions.EnqueueRun(slot);
         }
         else
@@ -215,16 +215,15 @@ internal sealed class RunFactory(
         return new ItemResult(ResultCode.Done, job.Seq, state, DueMs: job.DueMs);
     }
 
-    // Whether the job arrives after its due time, and has a limit that counts from that time. 0 is no due time.
+    // Whether the job has a start deadline and arrives after its due time. 0 is no due time.
     private bool IsLateArrival(in JobRecord job) =>
-        job.DueMs > 0 && job.DueMs < job.SubmittedMs && entry.FeatureLevel >= FeatureLevels.Version1
-        && (job.Spec.StartDeadlineMs > 0
-            || queues.GetRunPolicy(job.Seq, job.QueueId, job.HasDefaultOptions).MaxAgeMs > 0);
+        job.DueMs > 0 && job.DueMs < job.SubmittedMs && job.Spec.StartDeadlineMs > 0
+        && entry.FeatureLevel >= FeatureLevels.Version1;
 
-    // Only the start deadline and the maximum age are backdated. The run still joins the end of its queue.
-    private void CountFromDueTime(int slot, long dueMs)
+    // Only the start deadline counts from the due time. The run's age and its place in its queue count from now.
+    private void ShortenStartDeadline(int slot, in JobRecord job)
     {
-        runs.EditRow(slot).FirstDueMs = dueMs;
+        runs.LateRuns.Add(job.Seq, job.SubmittedMs - job.DueMs);
         if (!runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
         {
             runs.StartDeadlines.SetTimer(slot);

@@ -296,7 +296,7 @@ internal sealed class ChangeRules(ModelState state)
     {
         run.WasTouched = true;
         run.DelayEra = dueMs <= state.ClockMs ? -1 : isDelay ? state.Era : 0;
-        run.FirstDueMs = Math.Max(dueMs, state.ClockMs);
+        (run.FirstDueMs, run.LatenessMs) = (Math.Max(dueMs, state.ClockMs), 0);
         if (dueMs > state.ClockMs)
         {
             state.Schedule(run, dueMs);

@@ -147,7 +147,7 @@ internal sealed class ChildrenRules(
             var delayMs = parent.LastRetry is { } last ? Math.Min(2 * last.DelayMs, 300_000) : 10_000;
             parent.LastRetry = (parent.Token, delayMs);
             _moves.Suspend(parent, delayMs);
-            parent.FirstDueMs = state.ClockMs + delayMs;
+            (parent.FirstDueMs, parent.LatenessMs) = (state.ClockMs + delayMs, 0);
             return (ResultCode.Suspended, 0);
         }
 

@@ -158,7 +158,7 @@ internal sealed class ReturnTransitions(ModelState state)
     /// <summary>Ends a wait for children or capacity, which does not count toward the run's maximum age.</summary>
     public void Resume(ModelRun run, long dueMs = 0)
     {
-        run.FirstDueMs = state.ClockMs;
+        (run.FirstDueMs, run.LatenessMs) = (state.ClockMs, 0);
         Wake(run, dueMs - state.ClockMs);
         run.FirstDueMs = Math.Max(dueMs, state.ClockMs);
     }

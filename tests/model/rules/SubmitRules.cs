@@ -316,9 +316,9 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
     private void Place(ModelRun run, RunState actual)
     {
         if (state.FeatureLevel >= FeatureLevels.Version1 && run.DueMs > 0 && run.DueMs < state.ClockMs
-            && (run.Spec.Spec.StartDeadlineMs > 0 || run.Policy.MaxAgeMs > 0))
+            && run.Spec.Spec.StartDeadlineMs > 0)
         {
-            (run.WasTouched, run.FirstDueMs) = (true, run.DueMs);
+            (run.WasTouched, run.LatenessMs) = (true, state.ClockMs - run.DueMs);
         }
 
         if (run.DueMs > state.ClockMs)

@@ -61,6 +61,9 @@ internal sealed class ModelRun
     /// <summary>When the run was first due. Its age and start deadline are measured from this time.</summary>
     public long FirstDueMs { get; set; }
 
+    /// <summary>How much of the start deadline had passed when the run was submitted.</summary>
+    public long LatenessMs { get; set; }
+
     /// <summary>
     /// For a waiting run with a relative due time, the clock era in which that time was computed. 0 for an absolute due
     /// time; -1 if the run was ready immediately. Each clock rewind or large clock correction starts a new era.
@@ -272,7 +275,7 @@ internal sealed class ModelRun
 
     /// <summary>True if the run has definitely not started and its start deadline has passed.</summary>
     public bool IsTooLateToStart(long nowMs) => IsWaiting && Attempts == 0 && Token.IsNone && !MayHaveStarted
-        && Spec.Spec.StartDeadlineMs > 0 && FirstDueMs + Spec.Spec.StartDeadlineMs <= nowMs;
+        && Spec.Spec.StartDeadlineMs > 0 && FirstDueMs + Spec.Spec.StartDeadlineMs - LatenessMs <= nowMs;
 
     /// <summary>
     /// Records the time (due or ready) at which the run was queued. If it is queued twice with the same queue and time,

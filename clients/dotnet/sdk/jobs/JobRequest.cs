@@ -67,7 +67,7 @@ public sealed record JobRequest
 
     /// <summary>
     /// When to run the job, rounded up to milliseconds. With a time in the past, the job can start now, but its start
-    /// deadline and maximum age count from that time. Set this or <see cref="Delay"/>, not both. Default: now.
+    /// deadline counts from that time. Set this or <see cref="Delay"/>, not both. Default: now.
     /// </summary>
     public DateTimeOffset? Due { get; init; }
 

@@ -319,6 +319,21 @@ public sealed class UndoTests : IDisposable
     }
 
     [Fact]
+    public void A_job_that_was_submitted_late_keeps_its_start_deadline()
+    {
+        _cluster.Advance(HourMs);
+        _cluster.Submit(new NewJob { DueMs = _cluster.ClockMs - 4_000, Spec = new() { StartDeadlineMs = 5_000 } });
+        Cancel(1);
+
+        Undo();
+
+        _cluster.Advance(999);
+        Assert.Equal(1, _cluster.QueueView.ReadyCount);
+        _cluster.Advance(1);
+        Assert.Equal(RunState.Expired, _cluster.ReadOutcome(1).State);
+    }
+
+    [Fact]
     public void An_ordered_key_keeps_its_order_although_only_some_of_its_stale_tickets_are_left()
     {
         const int Jobs = 700;

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Sched.Tests.Engine;
 
-/// <summary>The start deadline and maximum age of a job that is submitted after its due time.</summary>
+/// <summary>The start deadline of a job that is submitted after its due time.</summary>
 public sealed class LateArrivalTests
 {
     private const long NowMs = 100_000;
@@ -33,20 +33,35 @@ public sealed class LateArrivalTests
         Assert.Equal((0, 1), (cluster.QueueView.ReadyCount, cluster.QueueView.ExpiredCount));
     }
 
-    [Theory]
-    [InlineData(FeatureLevels.Initial, RunState.Scheduled)]
-    [InlineData(FeatureLevels.Version1, RunState.Dead)]
-    public void A_job_that_arrives_after_its_maximum_age_runs_but_is_not_retried(int level, RunState expected)
+    [Fact]
+    public void A_reschedule_gives_a_late_job_its_whole_start_deadline()
     {
-        using var cluster = new KeyedEngine(level) { ClockMs = NowMs };
-        var policy = new RunPolicy(5, 0, 0) { Delays = new RetryDelays(1_000), MaxAgeMs = 10_000 };
-        cluster.Submit(new NewJob { DueMs = DueMs, Spec = new JobSpec { Policy = policy } });
+        using var cluster = new KeyedEngine { ClockMs = NowMs };
+        cluster.Submit(new NewJob { DueMs = DueMs, Spec = new JobSpec { StartDeadlineMs = 25_000 } });
 
-        Assert.Equal(expected, Assert.Single(cluster.Ack(AckType.Retry, cluster.Lease(1))).State);
+        cluster.Apply(new RescheduleJobs(KeyedEngine.Namespace, KeyedEngine.Ids(1), 0, true, false));
+
+        cluster.Advance(24_999);
+        Assert.Equal((1, 0), (cluster.QueueView.ReadyCount, cluster.QueueView.ExpiredCount));
+        cluster.Advance(1);
+        Assert.Equal((0, 1), (cluster.QueueView.ReadyCount, cluster.QueueView.ExpiredCount));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(60_000)]
+    public void The_maximum_age_of_a_late_job_counts_from_its_arrival(long startDeadlineMs)
+    {
+        using var cluster = new KeyedEngine { ClockMs = NowMs };
+        var policy = new RunPolicy(5, 0, 0) { Delays = new RetryDelays(1_000), MaxAgeMs = 10_000 };
+        var spec = new JobSpec { Policy = policy, StartDeadlineMs = startDeadlineMs };
+        cluster.Submit(new NewJob { DueMs = DueMs, Spec = spec });
+
+        Assert.Equal(RunState.Scheduled, Assert.Single(cluster.Ack(AckType.Retry, cluster.Lease(1))).State);
     }
 
     [Fact]
-    public void A_late_job_does_not_overtake_earlier_submissions()
+    public void A_late_job_does_not_overtake_earlier_submissions_even_when_both_are_released()
     {
         using var cluster = new KeyedEngine { ClockMs = NowMs };
         var job = KeyedEngine.Job("a");
@@ -54,6 +69,10 @@ public sealed class LateArrivalTests
         cluster.Submit(
             job, job with { DueMs = DueMs, DueIsDelay = false, Spec = job.Spec with { StartDeadlineMs = 60_000 } });
 
+        var leases = cluster.Lease(2);
+        Assert.Equal([1, 2], Array.ConvertAll(leases, static lease => lease.Seq));
+
+        cluster.Release(leases);
         Assert.Equal([1, 2], cluster.LeaseSeqs());
     }
 }
