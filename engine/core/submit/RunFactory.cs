@@ -104,29 +104,21 @@ internal sealed class RunFactory(
             results[i] = ActivateRun(queue, in job, policy);
         }
 
-        ExpireLateArrivals(results);
         return results;
     }
 
     /// <summary>
-    /// Expires the jobs of a command that arrived after their start deadline. A timer would let a worker lease them
-    /// first. Call it when all jobs have joined their batches and groups.
+    /// Expires a new job that arrived after its start deadline. A timer would let a worker lease it first. Call it when
+    /// the job has joined its batch and group, and before the next job, which may need its unique key or its quota.
     /// </summary>
-    public void ExpireLateArrivals(ReadOnlySpan<ItemResult> results)
+    public void ExpireIfTooLate(in ItemResult result)
     {
-        if (entry.FeatureLevel < FeatureLevels.Version1)
+        if (entry.FeatureLevel >= FeatureLevels.Version1
+            && result.Code == ResultCode.Done && result.DueMs < entry.ClockMs
+            && runs.TryGetSlot(result.RunSeq, out var slot)
+            && runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
         {
-            return;
-        }
-
-        foreach (var result in results)
-        {
-            if (result.Code == ResultCode.Done && result.DueMs < entry.ClockMs
-                && runs.TryGetSlot(result.RunSeq, out var slot)
-                && runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
-            {
-                transitions.FinishRun(slot, RunState.Expired, default);
-            }
+            transitions.FinishRun(slot, RunState.Expired, default);
         }
     }
 

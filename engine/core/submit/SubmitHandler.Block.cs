@@ -14,6 +14,7 @@ internal sealed partial class SubmitHandler
     {
         var (jobs, policy) = (submit.Jobs, -1);
         if (!CommandBounds.IsValid(jobs)
+            || MayExpireOnArrival(jobs)
             || !queues.TryFindNamespace(submit.Namespace, out var ns)
             || !HasCapacityFor(ns, jobs)
             || lookup.IsAnyIdInUse(ns.Number, jobs, out var firstName)
@@ -27,6 +28,11 @@ internal sealed partial class SubmitHandler
         ns.ChargeSubmitRate(entry.SteadyMs, jobs.Count);
         return runFactory.CreateRuns(queues[queue], jobs, firstName, policy);
     }
+
+    // No job of a block is due before the block's due time.
+    private bool MayExpireOnArrival(JobBlock jobs) =>
+        entry.FeatureLevel >= FeatureLevels.Version1 && !jobs.DueIsDelay && jobs.SharedSpec.StartDeadlineMs > 0
+        && jobs.DueMs <= entry.ClockMs - jobs.SharedSpec.StartDeadlineMs;
 
     private bool HasCapacityFor(NamespaceState ns, JobBlock jobs)
     {

@@ -43,9 +43,9 @@ internal sealed partial class SubmitHandler(
                 ? SubmitFollowUp(ns, in request, submit.Queues[request.QueueIndex], followUp)
                 : Submit(ns, in request, submit.Queues[request.QueueIndex], earlierRejection);
             isLimited |= SubmitOrder.IsLimitRejection(results[i].Code);
+            runFactory.ExpireIfTooLate(in results[i]);
         }
 
-        runFactory.ExpireLateArrivals(results);
         return new Result(ResultCode.Done, results, []);
     }
 

@@ -29,6 +29,7 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
                 var earlier = EarlierLimitOf(submit, result, limited, i);
                 CheckItem(
                     space, spec, submit.Queues[spec.QueueIndex], named, itemResult, $"item {i}", records, earlier);
+                ExpireIfTooLate(itemResult);
                 continue;
             }
 
@@ -58,19 +59,17 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
                 batch.Rejected += isHarmless ? 0 : 1;
                 state.NoteProgress(batch);
             }
-        }
 
-        ExpireLateArrivals(result);
+            ExpireIfTooLate(itemResult);
+        }
     }
 
-    private void ExpireLateArrivals(Result result)
+    private void ExpireIfTooLate(ItemResult item)
     {
-        foreach (var item in result.Items.Where(static each => each.Code == ResultCode.Done))
+        if (item.Code == ResultCode.Done && state.Runs[item.RunSeq] is { IsLive: true } run
+            && run.IsTooLateToStart(state.ClockMs))
         {
-            if (state.Runs[item.RunSeq] is { IsLive: true } run && run.IsTooLateToStart(state.ClockMs))
-            {
-                state.Finish(run, RunState.Expired);
-            }
+            state.Finish(run, RunState.Expired);
         }
     }
 

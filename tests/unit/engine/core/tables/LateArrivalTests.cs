@@ -22,6 +22,37 @@ public sealed class LateArrivalTests
     }
 
     [Fact]
+    public void A_job_that_expires_on_arrival_frees_its_unique_key_for_the_next_job_of_the_command()
+    {
+        using var cluster = new KeyedEngine { ClockMs = NowMs };
+        var unique = new UniqueRule("k"u8.ToArray(), UniqueScope.WhileActive, UniqueConflict.Reject);
+        var spec = new JobSpec { Unique = unique, StartDeadlineMs = 1_000 };
+
+        cluster.Submit(new NewJob { DueMs = DueMs, Spec = spec }, new NewJob { DueMs = NowMs, Spec = spec });
+
+        Assert.Equal([2], cluster.LeaseSeqs());
+    }
+
+    [Fact]
+    public void The_jobs_of_a_block_that_arrives_after_its_start_deadline_are_never_leased()
+    {
+        using var cluster = new KeyedEngine { ClockMs = NowMs };
+
+        cluster.Apply(new SubmitBlock(KeyedEngine.Namespace, "q", new JobBlock
+        {
+            UuidHighBits = 1,
+            FirstUuidLowBits = 0,
+            DueMs = DueMs,
+            SharedSpec = new JobSpec { StartDeadlineMs = 20_000 },
+            ContentHashes = Enumerable.Repeat((byte)1, 2 * JobBlock.BytesPerHash).ToArray(),
+            Lengths = new byte[2 * JobBlock.BytesPerLength],
+            BodySuffixes = default,
+        }));
+
+        Assert.Equal((2, 0), (cluster.QueueView.ExpiredCount, cluster.LeaseSeqs().Length));
+    }
+
+    [Fact]
     public void A_late_job_has_only_the_rest_of_its_start_deadline()
     {
         using var cluster = new KeyedEngine { ClockMs = NowMs };
