@@ -207,10 +207,11 @@ internal sealed class RunFactory(
         return new ItemResult(ResultCode.Done, job.Seq, state, DueMs: job.DueMs);
     }
 
-    // Whether the job has a start deadline and arrives after its due time. 0 is no due time.
+    // Whether the job has a start deadline and arrives after its due time. 0 is no due time. A paused cluster
+    // has no reliable time.
     private bool IsLateArrival(in JobRecord job) =>
         job.DueMs > 0 && job.DueMs < job.SubmittedMs && job.Spec.StartDeadlineMs > 0
-        && entry.FeatureLevel >= FeatureLevels.Version1;
+        && entry.FeatureLevel >= FeatureLevels.Version1 && !entry.IsClusterPaused;
 
     // Only the start deadline counts from the due time. The run's age and its place in its queue count from now.
     private void ShortenStartDeadline(int slot, in JobRecord job)

@@ -134,7 +134,8 @@ internal sealed partial class ProposalLanes : IDisposable
             command = block.Split();
         }
 
-        var proposal = new Proposal(++_lastProposalId, caller, AdjustDueTimesForSkew(command)) { Owner = owner };
+        command = CorrectLateness(AdjustDueTimesForSkew(command));
+        var proposal = new Proposal(++_lastProposalId, caller, command) { Owner = owner };
         if (command is SubmitJobs or SubmitBlock)
         {
             _submitBacklog.Add(proposal);
@@ -219,6 +220,13 @@ internal sealed partial class ProposalLanes : IDisposable
         _clock.AgreedMsIfFarAhead is { } baseMs
             ? ConvertDueTimesToDelays(command, baseMs, _clock.NowMs())
             : MeasureDelaysFromAgreedTime(command);
+
+    // Like its feature level, a term's time is known only after its first command was applied.
+    private Command CorrectLateness(Command command) =>
+        !LatenessCorrection.AppliesTo(command) ? command
+        : !_isServing ? throw new NotLeaderException()
+        : _featureLevel < FeatureLevels.Version1 ? command
+        : LatenessCorrection.Apply(command, _clock.NowMs(), _clock.LeadMs);
 
     private static Command ConvertDueTimesToDelays(Command command, long baseMs, long clockMs) => command switch
     {

@@ -77,6 +77,17 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
             : null;
 
     /// <summary>
+    /// How far this clock is ahead of the members' agreed time; 0 if it is behind or within the accuracy of clocks.
+    /// Null if there is no agreed time, or if this clock is about to be rewound.
+    /// </summary>
+    public long? LeadMs => (OffsetFromBootClockTicks - _agreedOffsetTicks) switch
+    {
+        <= MaxIgnoredLagTicks => 0,
+        { } ticks when ticks <= ClusterTime.MaxLeadForHalfSpeed.Ticks => ticks / TimeSpan.TicksPerMillisecond,
+        _ => null,
+    };
+
+    /// <summary>
     /// Starts a term from the last known cluster time, capped at the members' agreed time. The cap is needed because a
     /// follower extrapolates cluster time at full speed even if the leader had slowed it down.
     /// <see cref="SetEpochAndSync"/> then ensures that the clock is not behind the latest time in the log.

@@ -72,6 +72,7 @@ public sealed class PausedClusterTests : IDisposable
     [InlineData(true, 0)]
     [InlineData(true, 1)]
     [InlineData(false, 0)]
+    [InlineData(false, 1)]
     public void A_start_deadline_counts_from_the_submission_during_the_pause(bool isDelay, long dueMs)
     {
         Restore();

@@ -78,6 +78,9 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
     /// <summary>How far the member clocks are ahead of true time. Setting this does not change cluster time.</summary>
     public TimeSpan ClocksAhead { get; set; }
 
+    /// <summary>If true, the members have no agreed time.</summary>
+    public bool DoClocksDisagree { get; set; }
+
     /// <summary>Raised for every log entry, in order.</summary>
     public event Action<AppliedEntry> Applied
     {
@@ -92,8 +95,9 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
 
     bool IDiskStatus.NeedsCheckpoint => false;
 
-    ClockReading? IMemberClocks.AgreedTime =>
-        new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ClocksAhead.Ticks);
+    ClockReading? IMemberClocks.AgreedTime => DoClocksDisagree
+        ? null
+        : new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ClocksAhead.Ticks);
 
     IEnumerable<long?> IMemberClocks.PeerOffsetTicks => [];
 
