@@ -43,9 +43,9 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
         _queues ??= await PrepareAsync(stop);
         var originals = await Task.WhenAll(lines.Select(line => FindAsync(context.Client, line.Job.Id, stop)));
         var dependencies = await Task.WhenAll(lines.Select(new DependencyFinder(context.Client, stop).FindAsync));
-        var skips = lines
-            .Select((line, i) => WhySkip(line, originals[i]) ?? WhyRejectQueue(line) ?? WhyReject(dependencies[i]))
-            .ToArray();
+        var skips = await Task.WhenAll(lines.Select(async (line, i) =>
+            WhySkip(line, originals[i]) ?? WhyRejectQueue(line) ?? WhyReject(dependencies[i])
+            ?? await WhyRejectDeadlineAsync(line.Job, stop)));
         var sent = lines.Index().Where(each => skips[each.Index] is null).ToArray();
         var results = await context.Client.SubmitManyAsync(
             [.. sent.Select(each => CopyOf(each.Item.Job, dependencies[each.Index]))], stop);
@@ -143,6 +143,23 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
         IsRejected, "DEPENDENCY_GONE",
         $"It waits for {found.Gone}, which was cancelled or deleted and has no copy. Recover the dependency first, or "
         + "remove it from \"after\" in the file.");
+
+    // A copy would expire on arrival, and its ID would then prevent a second recovery. If the copy already exists, the
+    // cluster reports the duplicate.
+    private async Task<Outcome?> WhyRejectDeadlineAsync(JobRequest job, CancellationToken stop)
+    {
+        if (job is not { Due: { } due, StartDeadline: { } deadline }
+            || context.Environment.Time.GetUtcNow() - due < deadline
+            || (job.Id is { } id && await FindAsync(context.Client, NewIdOf(id), stop) is not null))
+        {
+            return null;
+        }
+
+        return new(
+            IsRejected, "START_DEADLINE_PASSED",
+            $"It had to start within {DurationFormat.Of(deadline)} of its due time, so a copy would expire "
+            + "immediately. To run it anyway, remove \"start_deadline\" from its line.");
+    }
 
     private static Outcome MayHaveRun(string why) => new(
         IsSkipped, "MAY_HAVE_RUN", $"It must not start twice, and {why}. To recover it, add --allow-duplicate-run.");

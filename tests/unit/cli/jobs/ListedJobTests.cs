@@ -107,6 +107,27 @@ public sealed class ListedJobTests
     }
 
     [Fact]
+    public async Task A_job_whose_start_deadline_has_passed_gets_no_copy()
+    {
+        var terminal = await OpenAfterStartDeadlineAsync();
+
+        var submitted = await SubmitAsync(terminal, "job submit --from - --new-ids -o json", present: null, code: 1);
+
+        Assert.Empty(submitted);
+        var report = JsonNode.Parse(terminal.Out)!;
+        Assert.Equal(("rejected", "START_DEADLINE_PASSED"), ((string?)report["outcome"], (string?)report["reason"]));
+        MessageAssert.Mentions((string)report["message"]!, "start_deadline");
+    }
+
+    [Fact]
+    public async Task A_start_deadline_does_not_reject_a_job_whose_copy_exists()
+    {
+        var terminal = await OpenAfterStartDeadlineAsync();
+
+        Assert.Single(await SubmitAsync(terminal, "job submit --from - --new-ids", JobState.Cancelled, code: 0));
+    }
+
+    [Fact]
     public async Task Jobs_that_had_finished_in_the_backup_do_not_run_again()
     {
         var lines = (await ListAsync()).Replace("SCHEDULED", "SUCCEEDED", StringComparison.Ordinal);
@@ -161,6 +182,13 @@ public sealed class ListedJobTests
         };
         await terminal.RunAsync("job list -o json");
         return terminal.Out;
+    }
+
+    private static async Task<Terminal> OpenAfterStartDeadlineAsync()
+    {
+        var terminal = new Terminal { Input = (await ListAsync()).Split('\n')[0] };
+        terminal.Time.Advance(Full.Due.ToDateTimeOffset().AddHours(1) - terminal.Time.GetUtcNow());
+        return terminal;
     }
 
     private static Task<List<JobSpec>> SubmitAsync(
