@@ -20,7 +20,6 @@ namespace Sched.Server.Cluster;
 internal sealed partial class ClusterEndpoint
 {
     private static readonly TimeSpan AppendBarrierTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan BackupClientReadTimeout = TimeSpan.FromMinutes(1);
 
     public override async Task Backup(
         BackupRequest request, IServerStreamWriter<BackupChunk> responseStream, ServerCallContext context)
@@ -64,7 +63,7 @@ internal sealed partial class ClusterEndpoint
             hash.AppendData(bytes.Span);
 
             // Abort a client that stops reading, because the backup prevents the checkpoint's files from being deleted.
-            using var timeout = new CancellationTokenSource(BackupClientReadTimeout, node.Time);
+            using var timeout = new CancellationTokenSource(Streams.BackupSendTimeout, node.Time);
             using var end = timeout.Token.Register(() => Streams.Abort(context));
             await responseStream.WriteAsync(
                 new BackupChunk { Data = UnsafeByteOperations.UnsafeWrap(bytes) }, context.CancellationToken);

@@ -68,6 +68,10 @@ internal sealed class GuardedResponseWriter(
         }
     }
 
+    /// <summary>The time that the client has to read what is waiting of this response.</summary>
+    public static TimeSpan GetSendTimeout(HttpContext context, bool fitsQuota) =>
+        IsBackup(context) ? Streams.BackupSendTimeout : RequestMemoryGuard.GetSendTimeout(fitsQuota);
+
     public override Memory<byte> GetMemory(int sizeHint = 0) => _body.Writer.GetMemory(sizeHint);
 
     public override Span<byte> GetSpan(int sizeHint = 0) => _body.Writer.GetSpan(sizeHint);
@@ -104,6 +108,10 @@ internal sealed class GuardedResponseWriter(
 
     Task IHttpResponseBodyFeature.CompleteAsync() => _body.CompleteAsync();
 
+    private static bool IsBackup(HttpContext context) =>
+        context.Features.Get<Caller>()?.Principal.HasRoleAnywhere(Role.Backup) == true
+        && RequestMemoryGuard.GetRpcPath(context) == BackupRpcPath;
+
     private async ValueTask FinishAsync(Task sent)
     {
         // Unlike the wait below, a flush notices when the client cancels the request, and releases its quota.
@@ -125,9 +133,8 @@ internal sealed class GuardedResponseWriter(
 
     private async ValueTask<FlushResult> AwaitFlushAsync(Task<FlushResult> flushing, long bytes)
     {
-        // A backup has its own, longer timeout, because its destination may be slow.
-        if (RequestMemoryGuard.GetRpcPath(context) != BackupRpcPath
-            || context.Features.Get<Caller>()?.Principal.HasRoleAnywhere(Role.Backup) != true)
+        // A backup times each of its writes itself.
+        if (!IsBackup(context))
         {
             await WaitForClientAsync(flushing, bytes);
         }
@@ -153,7 +160,7 @@ internal sealed class GuardedResponseWriter(
             connection.Abort();
         }
 
-        await sending.WaitAsync(RequestMemoryGuard.GetSendTimeout(fits), time)
+        await sending.WaitAsync(GetSendTimeout(context, fits), time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         connection.AddOverQuotaResponses(-excess);
         if (!sending.IsCompleted)
