@@ -44,7 +44,8 @@ public static class Limits
     public const int MaxQueuesPerSession = 16;
 
     /// <summary>
-    /// The maximum number of worker sessions in a cluster. One client address can open a quarter as many streams.
+    /// The maximum number of worker sessions in a cluster. A node accepts as many worker streams and polls, or
+    /// proportionally fewer if it has less than 4 GiB of memory. One client can have a quarter of them.
     /// </summary>
     /// <remarks>Each session takes memory on every node, even when idle.</remarks>
     public const int MaxSessions = 20_000;

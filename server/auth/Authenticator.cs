@@ -25,6 +25,7 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
             : await AuthenticateAsync(context.GetHttpContext());
         var caller = CreateCaller(
             principal, CallerHeaders.FormatDisplayName(context, principal), CallerHeaders.GetRequestNumber(context));
+        caller = caller with { ForwardedNetworkKey = CallerHeaders.GetForwardedNetworkKey(context) };
         context.GetHttpContext().Features.Set(caller);
         return caller;
     }

@@ -13,6 +13,9 @@ internal sealed record Caller(Principal Principal, string DisplayName)
     /// <summary>The client-assigned request number; 0 for none.</summary>
     public long RequestNumber { get; init; }
 
+    /// <summary>The key of the client's address, if another node has forwarded the request; otherwise null.</summary>
+    public string? ForwardedNetworkKey { get; init; }
+
     /// <summary>
     /// If true, the request sees only jobs submitted under the caller's token name, and schedules that the caller owns
     /// directly or through a schedule set.

@@ -12,6 +12,7 @@ internal static class CallerHeaders
     // Added by a node that forwards a request. Trusted only from peer nodes.
     public const string ForwardedCallerHeader = "sched-caller";
     private const string TokenIdHeader = "sched-token";
+    private const string NetworkKeyHeader = "sched-network";
 
     // The header in which the SDK sends the client's self-reported name.
     private const string ClientNameHeader = "sched-client";
@@ -70,6 +71,10 @@ internal static class CallerHeaders
     /// <summary>The API token ID of a forwarded request.</summary>
     public static long? GetForwardedTokenId(ServerCallContext context) => ParseNumberHeader(context, TokenIdHeader);
 
+    /// <summary>The client's network key if the request was forwarded with one; otherwise null.</summary>
+    public static string? GetForwardedNetworkKey(ServerCallContext context) =>
+        IsForwarded(context) ? context.RequestHeaders.GetValue(NetworkKeyHeader) : null;
+
     /// <summary>The headers to send when forwarding a request.</summary>
     public static Metadata CreateForwardingHeaders(ServerCallContext context)
     {
@@ -79,6 +84,7 @@ internal static class CallerHeaders
             // Header values must be ASCII.
             { ForwardedCallerHeader, Uri.EscapeDataString(caller.DisplayName) },
             { TokenIdHeader, caller.Principal.Token.Id.ToString(CultureInfo.InvariantCulture) },
+            { NetworkKeyHeader, GetNetworkKey(context.GetHttpContext().Connection.RemoteIpAddress) },
             { RequestNumberHeader, caller.RequestNumber.ToString(CultureInfo.InvariantCulture) },
         };
     }
@@ -97,7 +103,9 @@ internal static class CallerHeaders
     /// <inheritdoc cref="GetQuotaKey(HttpContext)"/>
     /// <param name="principal">The caller, for a request that does not have its principal attached yet.</param>
     public static string GetQuotaKey(HttpContext context, Principal? principal) =>
-        principal?.Name is { Length: > 0 } name ? name : GetNetworkKey(context.Connection.RemoteIpAddress);
+        principal?.Name is { Length: > 0 } name
+            ? name
+            : context.Features.Get<Caller>()?.ForwardedNetworkKey ?? GetNetworkKey(context.Connection.RemoteIpAddress);
 
     /// <summary>The key that identifies an address in per-client limits.</summary>
     public static string GetNetworkKey(IPAddress? address) => FormatAddress(ClientNetwork.FromAddress(address));

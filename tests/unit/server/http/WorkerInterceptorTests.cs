@@ -1,7 +1,9 @@
+using System.Net;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Sched.Server.Http;
 using Sched.Server.Platform;
+using Sched.Server.Requests;
 using Sched.Server.Workers;
 using Sched.V1;
 using Xunit;
@@ -39,6 +41,13 @@ public sealed class WorkerInterceptorTests
         await PollAsync(28_000, 0);
     }
 
+    [Fact]
+    public void Forwarded_polls_count_for_their_clients_address()
+    {
+        Assert.Equal(625, CountAdmitted(() => ForwardPollAsync("10.0.0.1")));
+        Assert.Equal(625, CountAdmitted(() => ForwardPollAsync("10.0.0.2")));
+    }
+
     private static int CountAdmitted(Func<Task> open) =>
         Enumerable.Range(0, 700).Select(_ => open()).Count(
             static call => call.Exception?.InnerException is not RpcException
@@ -55,6 +64,21 @@ public sealed class WorkerInterceptorTests
             new PollJobsRequest { HeldLeases = { new string('x', messageChars) } }, new CallContext(headerChars),
             (_, _) => _end.Task);
 
+    private Task<PollJobsResponse> ForwardPollAsync(string address)
+    {
+        var onFollower = new CallContext(0);
+        onFollower.GetHttpContext().Connection.RemoteIpAddress = IPAddress.Parse(address);
+        onFollower.GetHttpContext().Features.Set(new Caller(Principal.Administrator, address));
+        var onLeader = new CallContext(0) { Headers = CallerHeaders.CreateForwardingHeaders(onFollower) };
+        onLeader.GetHttpContext().Features.Set(new RequestClass(ListenerKind.Peer, RequestKind.Grpc));
+        onLeader.GetHttpContext().Features.Set(new Caller(Principal.Administrator, address)
+        {
+            ForwardedNetworkKey = CallerHeaders.GetForwardedNetworkKey(onLeader),
+        });
+        return _interceptor.UnaryServerHandler<PollJobsRequest, PollJobsResponse>(
+            new PollJobsRequest(), onLeader, (_, _) => _end.Task);
+    }
+
     private sealed class CallContext : ServerCallContext
     {
         public CallContext(int headerChars)
@@ -64,9 +88,11 @@ public sealed class WorkerInterceptorTests
             UserState["__HttpContext"] = http;
         }
 
+        public Metadata Headers { get; init; } = [];
+
         protected override string MethodCore => StreamingWorkerService.WorkRpcPath;
 
-        protected override Metadata RequestHeadersCore => [];
+        protected override Metadata RequestHeadersCore => Headers;
 
         protected override CancellationToken CancellationTokenCore => CancellationToken.None;
 
