@@ -16,15 +16,17 @@ internal static class JobJsonParser
     private const string PayloadDropped = "payload_dropped";
     private const string QueueSettings = "queue_settings";
 
+    /// <param name="number">The line's number.</param>
     /// <param name="line">A JSON object.</param>
     /// <param name="space">The namespace into which the job is to be submitted.</param>
-    public static JobRequest Parse(string line, string space = "default")
+    /// <param name="isRecovery">Whether to read the job's state, attempts and queue settings too.</param>
+    public static JobLine Parse(int number, string line, string space, bool isRecovery)
     {
         try
         {
             using var document = JsonDocument.Parse(line);
             return document.RootElement.ValueKind == JsonValueKind.Object
-                ? JobRequest.FromJson(ToPlain(document.RootElement, space))
+                ? ToLine(number, document.RootElement, space, isRecovery)
                 : throw new UsageException("not a JSON object. Use one object per line: {\"type\":\"t\"}.");
         }
         catch (JsonException error)
@@ -44,65 +46,52 @@ internal static class JobJsonParser
         }
     }
 
-    /// <summary>The state and attempts in a line that <see cref="Parse"/> accepts, if it has them.</summary>
-    public static (JobState State, int Attempts) ProgressOf(string line)
+    private static JobLine ToLine(int number, JsonElement job, string space, bool isRecovery)
     {
-        using var document = JsonDocument.Parse(line);
-        if (!document.RootElement.TryGetProperty("state", out var name))
+        var request = JobRequest.FromJson(ToPlain(job, space));
+        var (state, attempts) = isRecovery ? ProgressOf(job) : default;
+        return new JobLine(number, request, state, attempts)
+        {
+            Parent = ParentOf(job),
+            QueueSettings = isRecovery ? QueueSettingsOf(job) : null,
+            IsPayloadDropped = HasFlag(job, PayloadDropped),
+            HasPredecessorResult = HasFlag(job, "has_parent_result"),
+        };
+    }
+
+    private static (JobState State, int Attempts) ProgressOf(JsonElement job)
+    {
+        if (!job.TryGetProperty("state", out var name))
         {
             return default;
         }
 
-        var attempts = document.RootElement.TryGetProperty("attempts", out var number) ? number.ToString() : "0";
+        var attempts = job.TryGetProperty("attempts", out var number) ? number.ToString() : "0";
         return Enum.TryParse<JobState>(name.ToString(), ignoreCase: true, out var state)
             && int.TryParse(attempts, CultureInfo.InvariantCulture, out var count)
             ? (state, count)
             : throw new UsageException("field \"state\" or \"attempts\" is not as 'job list' writes it.");
     }
 
-    /// <summary>The parent's ID in a line that <see cref="Parse"/> accepts; empty if the job is no child.</summary>
-    public static string ParentOf(string line)
-    {
-        using var document = JsonDocument.Parse(line);
-        return !document.RootElement.TryGetProperty("child_of", out var origin)
-            || origin.ValueKind == JsonValueKind.Null ? ""
-            : origin.ValueKind == JsonValueKind.Object && origin.TryGetProperty("parent", out var id) ? id.ToString()
-            : throw new UsageException("field \"child_of\" is not as 'job list' writes it.");
-    }
+    private static string ParentOf(JsonElement job) =>
+        !job.TryGetProperty("child_of", out var origin) || origin.ValueKind == JsonValueKind.Null ? ""
+        : origin.ValueKind == JsonValueKind.Object && origin.TryGetProperty("parent", out var id) ? id.ToString()
+        : throw new UsageException("field \"child_of\" is not as 'job list' writes it.");
 
-    /// <summary>The queue's settings in a line that <see cref="Parse"/> accepts; null if it has none.</summary>
-    public static V1.JobQueueSettings? QueueSettingsOf(string line)
+    private static V1.JobQueueSettings? QueueSettingsOf(JsonElement job)
     {
-        using var document = JsonDocument.Parse(line);
-        if (!document.RootElement.TryGetProperty(QueueSettings, out var value) || value.ValueKind == JsonValueKind.Null)
+        if (!job.TryGetProperty(QueueSettings, out var value) || value.ValueKind == JsonValueKind.Null)
         {
             return null;
         }
 
-        try
-        {
-            var settings = new V1.JobQueueSettings();
-            JsonReader.Read(value, settings, QueueSettings);
-            return settings;
-        }
-        catch (JsonFieldException error)
-        {
-            throw new UsageException(error, static _ => "");
-        }
+        var settings = new V1.JobQueueSettings();
+        JsonReader.Read(value, settings, QueueSettings);
+        return settings;
     }
 
-    /// <summary>Whether a line that <see cref="Parse"/> accepts was listed without its payload.</summary>
-    public static bool IsPayloadDropped(string line) => HasFlag(line, PayloadDropped);
-
-    /// <summary>Whether a line that <see cref="Parse"/> accepts lists a job with a predecessor result.</summary>
-    public static bool HasPredecessorResult(string line) => HasFlag(line, "has_parent_result");
-
-    private static bool HasFlag(string line, string name)
-    {
-        using var document = JsonDocument.Parse(line);
-        return document.RootElement.EnumerateObject().Any(field => field.NameEquals(name)
-            && field.Value.ValueKind is not (JsonValueKind.False or JsonValueKind.Null));
-    }
+    private static bool HasFlag(JsonElement job, string name) => job.EnumerateObject().Any(
+        field => field.NameEquals(name) && field.Value.ValueKind is not (JsonValueKind.False or JsonValueKind.Null));
 
     /// <summary>Returns the job's JSON without the fields that a submit request does not accept.</summary>
     private static string ToPlain(JsonElement job, string space)

@@ -336,15 +336,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     {
         try
         {
-            var job = JobJsonParser.Parse(text, commandContext.Namespace);
-            var (state, attempts) = recovery is null ? default : JobJsonParser.ProgressOf(text);
-            return new JobLine(line, job, state, attempts)
-            {
-                Parent = JobJsonParser.ParentOf(text),
-                QueueSettings = recovery is null ? null : JobJsonParser.QueueSettingsOf(text),
-                IsPayloadDropped = JobJsonParser.IsPayloadDropped(text),
-                HasPredecessorResult = JobJsonParser.HasPredecessorResult(text),
-            };
+            return JobJsonParser.Parse(line, text, commandContext.Namespace, isRecovery: recovery is not null);
         }
         catch (UsageException error)
         {

@@ -37,11 +37,9 @@ internal sealed class HealthEndpoint(
         // The stream keeps its request. Unknown fields are allowed in this protocol, and hold an object per two bytes.
         var knownBytes = new HealthCheckRequest { Service = request.Service }.CalculateSize();
         var bytes = knownBytes + ((request.CalculateSize() - knownBytes) / 2L * RequestMemoryEstimate.BytesPerObject);
-        var weight = RequestWeight.Compute(http.Request, RequestMemoryGuard.MaxSmallRequestBytes);
         using var reservation = new MemoryReservation();
         ApiErrors.ThrowIf(
-            reservation.TryReserve(
-                _watchMemoryQuota, client, (weight * RequestMemoryGuard.MaxSmallRequestBytes) + bytes)
+            reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.GetOpenRequestBytes(http) + bytes)
                 ? null
                 : ApiErrors.MemoryQuotaExceeded(client, _watchMemoryQuota.MaxPerClient));
 

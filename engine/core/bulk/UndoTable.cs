@@ -75,7 +75,7 @@ internal sealed class UndoTable(ApplyContext entry, QueueTable queues, long maxJ
         Extend(cancellation, GraceForUndoMs, GraceForUndoMs);
 
     /// <summary>Retains a waiting run that is about to be cancelled.</summary>
-    public void Add(UndoableCancellation cancellation, in RunRow run, long latenessMs = 0)
+    public void Add(UndoableCancellation cancellation, in RunRow run, long latenessMs)
     {
         var heap = cancellation.Heap;
         var slot = _heaps.Add(ref heap, new UndoRow

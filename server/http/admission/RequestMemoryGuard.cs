@@ -59,6 +59,9 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         _ => "",
     };
 
+    /// <summary>The memory that an open request holds, apart from its body and its response.</summary>
+    public static long GetOpenRequestBytes(HttpContext context) => MaxSmallRequestBytes + GetExtraHeaderBytes(context);
+
     /// <summary>Charges a request whose response waits for the client. Returns false if it exceeds the quota.</summary>
     /// <param name="context">The request.</param>
     /// <param name="held">Receives the reservation.</param>
@@ -67,7 +70,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     public bool TryReserveForResponse(HttpContext context, MemoryReservation held, Principal? principal, long bytes) =>
         held.TryReserve(
             principal is null ? _unauthenticatedQuota : _authenticatedQuota,
-            CallerHeaders.GetQuotaKey(context, principal), MaxSmallRequestBytes + GetExtraHeaderBytes(context) + bytes);
+            CallerHeaders.GetQuotaKey(context, principal), GetOpenRequestBytes(context) + bytes);
 
     public async Task GuardRequestAsync(HttpContext context, RequestDelegate next)
     {

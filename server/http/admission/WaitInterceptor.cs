@@ -100,7 +100,8 @@ internal sealed class WaitInterceptor : Interceptor
         }
     }
 
-    // A client that does not read cannot receive an error either, so its stream is aborted.
+    // A client that does not read cannot receive an error either, so its stream is aborted. GuardedResponseWriter is
+    // not enough: it charges only the update's encoding, and does not guard a watch that another node has forwarded.
     private async Task AwaitSlowWriteAsync(Task writing, int updateBytes, ServerCallContext context)
     {
         // The node holds the update's objects and their encoding. In JSON, one byte can take six.

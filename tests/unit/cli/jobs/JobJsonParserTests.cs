@@ -14,7 +14,7 @@ public sealed class JobJsonParserTests
     [Fact]
     public void Every_field_of_a_line_reaches_the_request()
     {
-        var job = JobJsonParser.Parse(
+        var job = Parse(
             """
             {"id":"a","type":"t","queue":"q","key":"k","due":"2031-07-01T06:00:00Z","priority":0,"payload":"hé",
              "content_type":"text/plain","headers":{"h":"v"},"labels":{"l":"w"}}
@@ -23,15 +23,15 @@ public sealed class JobJsonParserTests
         Assert.Equal("2031-07-01T06:00:00.000Z", TimeText.Show(job.Due));
         Assert.Equal((0, "hé"), (job.Priority, Encoding.UTF8.GetString(job.Payload.Span)));
         Assert.Equal(("text/plain", "v", "w"), (job.ContentType, job.Headers!["h"], job.Labels!["l"]));
-        Assert.Equal(TimeSpan.FromSeconds(90), JobJsonParser.Parse("""{"type":"t","delay":"1m30s"}""").Delay);
-        Assert.Equal(TimeSpan.FromSeconds(5), JobJsonParser.Parse("""{"type":"t","due":"+5s"}""").Delay);
-        Assert.Equal([1, 2], JobJsonParser.Parse("""{"type":"t","payload_base64":"AQI="}""").Payload.ToArray());
+        Assert.Equal(TimeSpan.FromSeconds(90), Parse("""{"type":"t","delay":"1m30s"}""").Delay);
+        Assert.Equal(TimeSpan.FromSeconds(5), Parse("""{"type":"t","due":"+5s"}""").Delay);
+        Assert.Equal([1, 2], Parse("""{"type":"t","payload_base64":"AQI="}""").Payload.ToArray());
     }
 
     [Fact]
     public void A_line_can_contain_all_options_of_a_job()
     {
-        var job = JobJsonParser.Parse(
+        var job = Parse(
             """
             {"type":"t","delivery":"AT_MOST_ONCE","start_deadline":"1h","run_timeout":"10m","on_success":"next",
              "on_dead":{"type":"tell","queue":"q","payload":"x","content_type":"text/plain"},
@@ -54,13 +54,13 @@ public sealed class JobJsonParserTests
         Assert.Equal((9, 2, 1), (job.Retry!.MaxAttempts, job.Retry.Backoff?.Seconds, job.Retry.BackoffMax?.Minutes));
         Assert.Equal([1, 5], job.Retry.Delays.Select(static pause => pause.Seconds));
         Assert.Equal(TimeSpan.FromDays(1), job.Retry.MaxAge);
-        Assert.Equal("k", JobJsonParser.Parse("""{"type":"t","unique":"k"}""").Unique!.Key);
+        Assert.Equal("k", Parse("""{"type":"t","unique":"k"}""").Unique!.Key);
     }
 
     [Fact]
     public void A_payload_can_be_an_object_that_is_kept_byte_for_byte()
     {
-        var job = JobJsonParser.Parse(
+        var job = Parse(
             """{"type":"t","payload":{"n": 1.10, "n": 1e400},"on_dead":{"type":"t","payload":[1 ]}}""");
 
         Assert.Equal("""{"n": 1.10, "n": 1e400}""", Encoding.UTF8.GetString(job.Payload.Span));
@@ -73,7 +73,7 @@ public sealed class JobJsonParserTests
     [InlineData(""" "due":"+5m","due_at":"2031-07-01T06:00:00Z" """, null)]
     public void A_listed_job_can_get_another_due_time_at_the_end_of_its_line(string times, int? minutes)
     {
-        var job = JobJsonParser.Parse($$"""{"state":"SCHEDULED","type":"t","key":null,{{times}}}""");
+        var job = Parse($$"""{"state":"SCHEDULED","type":"t","key":null,{{times}}}""");
 
         Assert.Equal((minutes is null, minutes), (job.Due is not null, job.Delay?.Minutes));
     }
@@ -81,7 +81,7 @@ public sealed class JobJsonParserTests
     [Fact]
     public void An_empty_field_of_a_listed_job_is_left_out()
     {
-        var job = JobJsonParser.Parse("""{"state":"DEAD","type":"t","due_at":null,"retry":null,"key":""}""");
+        var job = Parse("""{"state":"DEAD","type":"t","due_at":null,"retry":null,"key":""}""");
 
         Assert.Equal(new JobRequest { Type = "t" }.ToJson(), job.ToJson());
     }
@@ -116,7 +116,9 @@ public sealed class JobJsonParserTests
     [InlineData("""{"type":"t","namespace":5}""", "'5'")]
     public void An_error_names_the_field_and_the_expected_value(string line, string data)
     {
-        var error = Assert.Throws<UsageException>(() => JobJsonParser.Parse(line));
+        var error = Assert.Throws<UsageException>(() => Parse(line));
         Golden.Check(error.Message, data);
     }
+
+    private static JobRequest Parse(string line) => JobJsonParser.Parse(1, line, "default", isRecovery: false).Job;
 }

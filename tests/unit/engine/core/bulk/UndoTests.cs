@@ -385,7 +385,7 @@ public sealed class UndoTests : IDisposable
         var (small, large) = (table.RecordCancelStep(1, ns.Number, "a"), table.RecordCancelStep(2, ns.Number, "b"));
         for (var seq = 1; seq <= 5_001; seq++)
         {
-            table.Add(seq == 1 ? small : large, new RunRow { Seq = seq, DueMs = seq * 7_919L % 1_000 });
+            table.Add(seq == 1 ? small : large, new RunRow { Seq = seq, DueMs = seq * 7_919L % 1_000 }, latenessMs: 0);
         }
 
         var bytes = ((long[])[HourMs - 1, HourMs, HourMs, DayMs]).Select(clockMs =>
