@@ -41,6 +41,7 @@ public sealed class LongCheckTests : IDisposable
     [InlineData(".ci/long run; echo b >code", "outdated")]
     [InlineData(".ci/long run; echo b >code; commit", "outdated")]
     [InlineData(".ci/long run; echo b >README.md; commit", "passed")]
+    [InlineData(".ci/long run; commit; git clone --quiet . .git/clone; cd .git/clone", "passed")]
     [InlineData("echo b >code; .ci/long run; git checkout code", "not run")]
     [InlineData("echo b >untracked; .ci/long run; rm untracked", "not run")]
     [InlineData("STEP='echo b >untracked' .ci/long run; rm untracked", "invalid")]
