@@ -50,7 +50,7 @@ public sealed partial class JobEngine : IDisposable
         JobMutationHandler = new JobMutationHandler(
             entry, runs, queues, ready, history, batches, keyVersions, waits, savedStates, families, transitions,
             lookup, uniqueKeys, scheduleRuns, state.Undo);
-        BulkOperationHandler = CreateBulkOperationHandler(lookup, uniqueKeys);
+        BulkOperationHandler = CreateBulkOperationHandler(lookup, uniqueKeys, transitions);
         BatchHandler = new BatchHandler(entry, reads, runs, queues, batches, BulkOperationHandler, scheduleRuns);
         var runFactory = new RunFactory(
             entry, reads, runs, queues, ready, waits, families, transitions, uniqueKeys, JobMutationHandler);
@@ -248,11 +248,12 @@ public sealed partial class JobEngine : IDisposable
         state.Context, state.Records, state.Runs, state.Leases, state.History, state.ClockRewinder, state.Batches,
         state.Waits, state.SavedStates, state.Claims);
 
-    private BulkOperationHandler CreateBulkOperationHandler(RunLookup lookup, UniqueKeys uniqueKeys)
+    private BulkOperationHandler CreateBulkOperationHandler(
+        RunLookup lookup, UniqueKeys uniqueKeys, RunTransitions transitions)
     {
         var undoHandler = new UndoHandler(
             _applyContext, State.Runs, State.Batches, State.Waits, State.Pins, State.Families, lookup, uniqueKeys,
-            JobMutationHandler, State.Undo);
+            JobMutationHandler, transitions, State.Undo);
         return new BulkOperationHandler(
             _applyContext, State.Runs, State.Queues, State.Leases, State.History, State.Batches, lookup,
             JobMutationHandler, State.BulkOperations, State.Undo, undoHandler);

@@ -14,6 +14,7 @@ internal sealed class UndoHandler(
     RunLookup lookup,
     UniqueKeys uniqueKeys,
     JobMutationHandler mutations,
+    RunTransitions transitions,
     UndoTable undo)
 {
     /// <summary>Cancels a job, and either retains it or counts the reason why it cannot be restored.</summary>
@@ -58,17 +59,18 @@ internal sealed class UndoHandler(
             if (FindSkipReasonAtUndo(in row) is not UndoSkipReason.None and var reason)
             {
                 cancellation.CountSkip(reason);
+                undo.RemoveFirst(cancellation);
+                continue;
             }
-            else if (mutations.Restore(in row) is not ResultCode.Done and var rejection)
+
+            if (mutations.Restore(in row) is not ResultCode.Done and var rejection)
             {
                 return (restored, rejection);
             }
-            else
-            {
-                restored++;
-            }
 
+            restored++;
             undo.RemoveFirst(cancellation);
+            transitions.ExpireIfTooLate(seq);
         }
 
         return (restored, ResultCode.Done);

@@ -8,6 +8,9 @@ internal struct UndoRow : IRow
     /// <summary>The job's due time when it was cancelled.</summary>
     public long DueMs;
 
+    /// <summary>See <see cref="RunRow.FirstDueMs"/>. It is earlier if the job has waited for a unique key.</summary>
+    public long FirstDueMs;
+
     /// <summary>See <see cref="LateRuns"/>.</summary>
     public long LatenessMs;
 
@@ -36,6 +39,7 @@ internal struct UndoRow : IRow
     {
         fields.Serialize(ref Seq);
         fields.Serialize(ref DueMs);
+        fields.Serialize(ref FirstDueMs);
         fields.Serialize(ref LatenessMs);
         fields.Serialize(ref DueClockEra);
         fields.Serialize(ref NamespaceNumber);

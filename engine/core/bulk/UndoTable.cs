@@ -82,6 +82,7 @@ internal sealed class UndoTable(ApplyContext entry, QueueTable queues, long maxJ
         {
             Seq = run.Seq,
             DueMs = ReadyRuns.IsParked(in run) ? run.FirstDueMs : run.DueMs,
+            FirstDueMs = run.FirstDueMs,
             LatenessMs = latenessMs,
             DueClockEra = run.DueClockEra,
             NamespaceNumber = cancellation.NamespaceNumber,
@@ -215,7 +216,12 @@ internal sealed class UndoTable(ApplyContext entry, QueueTable queues, long maxJ
         entry.XorIntoStateHash(ComputeStateHash(slot));
     }
 
-    private ulong ComputeStateHash(int slot) => HashMixer.Combine(~(ulong)_heaps[slot].Seq, (ulong)_heaps[slot].DueMs);
+    private ulong ComputeStateHash(int slot)
+    {
+        ref readonly var row = ref _heaps[slot];
+        var hash = HashMixer.Combine(~(ulong)row.Seq, (ulong)row.DueMs);
+        return HashMixer.Combine(HashMixer.Combine(hash, (ulong)row.FirstDueMs), (ulong)row.LatenessMs);
+    }
 
     private static string GetKey(uint ns, string id) => FormattableString.Invariant($"{ns}/{id}");
 }

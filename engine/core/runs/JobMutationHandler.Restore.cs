@@ -28,11 +28,11 @@ internal sealed partial class JobMutationHandler
             job.Seq, queue, cancelled.DueMs, job.Spec.Priority, job.Spec.SizeBytesLog2, TicketKind.Retry,
             job.HasDefaultOptions);
         runs.LateRuns.Add(job.Seq, cancelled.LatenessMs);
-        EnqueueRestoredRun(in ticket, cancelled.DueClockEra);
+        EnqueueRestoredRun(in ticket, cancelled.FirstDueMs, cancelled.DueClockEra);
         return ResultCode.Done;
     }
 
-    private void EnqueueRestoredRun(in Ticket ticket, int dueClockEra)
+    private void EnqueueRestoredRun(in Ticket ticket, long firstDueMs, int dueClockEra)
     {
         var wasImmediate = dueClockEra == RunRow.ImmediateDueEraMarker;
         var dueMs = wasImmediate ? Math.Min(ticket.Due, entry.ClockMs) : ticket.Due;
@@ -44,7 +44,9 @@ internal sealed partial class JobMutationHandler
         // An overdue run passes through the wheel if that may still hold an earlier run.
         var state = dueMs > runs.TimingWheel.Time ? RunState.Scheduled : RunState.Ready;
         var slot = runs.AddRow(ticket.At(dueMs), state);
-        runs.EditRow(slot).DueClockEra = wasImmediate && state == RunState.Ready ? RunRow.ImmediateDueEraMarker
+        ref var restored = ref runs.EditRow(slot);
+        restored.FirstDueMs = Math.Min(firstDueMs, restored.FirstDueMs);
+        restored.DueClockEra = wasImmediate && state == RunState.Ready ? RunRow.ImmediateDueEraMarker
             : wasImmediate || dueClockEra == entry.ClockEra ? entry.ClockEra
             : RunRow.AbsoluteDueEraMarker;
         transitions.EnqueueRun(slot);

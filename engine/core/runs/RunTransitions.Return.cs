@@ -151,9 +151,9 @@ internal sealed partial class RunTransitions
         {
             FinishRun(slot, RunState.Cancelled, default, replacedBy: takeover.NewerRunSeq);
         }
-        else if (runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
+        else
         {
-            FinishRun(slot, RunState.Expired, default);
+            ExpireIfTooLate(runs[slot].Seq);
         }
     }
 

@@ -114,6 +114,17 @@ internal sealed partial class RunTransitions(
         }
     }
 
+    /// <summary>
+    /// Expires a run that has begun to wait after its start deadline. A timer would let a worker lease it first.
+    /// </summary>
+    public void ExpireIfTooLate(long seq)
+    {
+        if (runs.TryGetSlot(seq, out var slot) && runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
+        {
+            FinishRun(slot, RunState.Expired, default);
+        }
+    }
+
     /// <summary>Finishes a run that has a row in the run table.</summary>
     /// <param name="attemptOutcome">How the run's lease ended, if it was not acked.</param>
     /// <param name="isDeleted">See <see cref="OutcomeRecord.IsDeleted"/>.</param>

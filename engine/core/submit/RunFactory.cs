@@ -108,17 +108,15 @@ internal sealed class RunFactory(
     }
 
     /// <summary>
-    /// Expires a new job that arrived after its start deadline. A timer would let a worker lease it first. Call it when
-    /// the job has joined its batch and group, and before the next job, which may need its unique key or its quota.
+    /// Expires a new job that arrived after its start deadline. Call it when the job has joined its batch and group,
+    /// and before the next job, which may need its unique key or its quota.
     /// </summary>
     public void ExpireIfTooLate(in ItemResult result)
     {
         if (entry.FeatureLevel >= FeatureLevels.Version1
-            && result.Code == ResultCode.Done && result.DueMs < entry.ClockMs
-            && runs.TryGetSlot(result.RunSeq, out var slot)
-            && runs.IsPastStartDeadline(in runs[slot], entry.ClockMs))
+            && result.Code == ResultCode.Done && result.DueMs < entry.ClockMs)
         {
-            transitions.FinishRun(slot, RunState.Expired, default);
+            transitions.ExpireIfTooLate(result.RunSeq);
         }
     }
 

@@ -103,7 +103,7 @@ internal sealed class ReturnTransitions(ModelState state)
         run.AckType = AckType.None;
         run.Attempts--;
         Wait(run, waitMs);
-        ExpireIfTooLate(run);
+        state.ExpireIfTooLate(run);
     }
 
     /// <summary>
@@ -189,7 +189,7 @@ internal sealed class ReturnTransitions(ModelState state)
         run.FirstDueMs = Math.Min(run.FirstDueMs, state.ClockMs);
         state.MakeReady(run, state.ClockMs, isReturned: true);
         EndIfReplaced(run);
-        ExpireIfTooLate(run);
+        state.ExpireIfTooLate(run);
     }
 
     // Schedules the run to become ready after a delay. Its first due time is clamped to the current time, because a
@@ -207,14 +207,6 @@ internal sealed class ReturnTransitions(ModelState state)
         if (state.Keys.NewerThan(run) is { } newer)
         {
             state.Finish(run, RunState.Cancelled, replacedBy: newer);
-        }
-    }
-
-    private void ExpireIfTooLate(ModelRun run)
-    {
-        if (run.IsLive && run.IsTooLateToStart(state.ClockMs))
-        {
-            state.Finish(run, RunState.Expired);
         }
     }
 

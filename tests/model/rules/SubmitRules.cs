@@ -66,10 +66,9 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
 
     private void ExpireIfTooLate(ItemResult item)
     {
-        if (item.Code == ResultCode.Done && state.Runs[item.RunSeq] is { IsLive: true } run
-            && run.IsTooLateToStart(state.ClockMs))
+        if (item.Code == ResultCode.Done)
         {
-            state.Finish(run, RunState.Expired);
+            state.ExpireIfTooLate(state.Runs[item.RunSeq]);
         }
     }
 

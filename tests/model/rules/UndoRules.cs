@@ -74,7 +74,7 @@ internal sealed class UndoRules(ModelState state, CancelRules cancels)
         var code = cancels.Cancel(run, isForced, effects);
         if (reason == UndoSkipReason.None)
         {
-            run.IsUndoable = true;
+            (run.IsUndoable, run.FirstDueMs) = (true, Math.Min(run.FirstDueMs, dueMs));
             cancellation.Runs.Add((run, dueMs, run.DelayEra));
         }
         else if (code == ResultCode.Done)
@@ -123,6 +123,10 @@ internal sealed class UndoRules(ModelState state, CancelRules cancels)
             restored += reason == UndoSkipReason.None ? 1 : 0;
             next.Run.IsUndoable = false;
             cancellation.Runs.Remove(next);
+            if (reason == UndoSkipReason.None)
+            {
+                state.ExpireIfTooLate(next.Run);
+            }
         }
 
         return (restored, false);
@@ -142,7 +146,7 @@ internal sealed class UndoRules(ModelState state, CancelRules cancels)
         dueMs = queue.Order.AppliesTo(run) ? Math.Min(dueMs + 1, ModelRun.HeldMs - 1) : dueMs;
         var isReady = dueMs <= state.WheelTimeMs;
         run.DelayEra = delayEra == -1 && isReady ? -1 : delayEra == -1 || delayEra == state.Era ? state.Era : 0;
-        (run.WasTouched, run.FirstDueMs) = (true, dueMs);
+        (run.WasTouched, run.FirstDueMs) = (true, Math.Min(run.FirstDueMs, dueMs));
         state.PutBack(run, dueMs, isReady);
         state.Keys.Take(run);
         return true;

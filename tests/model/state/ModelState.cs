@@ -318,6 +318,14 @@ internal sealed partial class ModelState
         session.Leased.Add(run);
     }
 
+    public void ExpireIfTooLate(ModelRun run)
+    {
+        if (run.IsLive && run.IsTooLateToStart(ClockMs))
+        {
+            Finish(run, RunState.Expired);
+        }
+    }
+
     public void Finish(
         ModelRun run, RunState state, AttemptOutcome end = AttemptOutcome.None, ReadOnlyMemory<byte> detail = default,
         bool isDeleted = false, ModelRun? replacedBy = null, int runMs = 0)

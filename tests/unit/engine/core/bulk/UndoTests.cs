@@ -313,9 +313,29 @@ public sealed class UndoTests : IDisposable
         _cluster.Advance(2_000);
 
         Undo();
-        _cluster.Advance(1);
 
+        Assert.Empty(_cluster.LeaseSeqs());
         Assert.Equal(RunState.Expired, _cluster.ReadOutcome(1).State);
+    }
+
+    [Fact]
+    public void A_job_that_waited_for_its_unique_key_keeps_its_start_deadline()
+    {
+        var unique = new UniqueRule("k"u8.ToArray(), UniqueScope.WhileActive, UniqueConflict.Latest);
+        var job = Job("") with { Spec = new JobSpec { Unique = unique, StartDeadlineMs = 5_000 } };
+        _cluster.Submit(job);
+        var older = _cluster.Lease(1);
+        _cluster.Submit(job);
+        _cluster.Advance(4_000);
+        _cluster.Ack(AckType.Success, older);
+        Cancel(2);
+
+        Undo();
+
+        _cluster.Advance(999);
+        Assert.Equal(1, _cluster.QueueView.ReadyCount);
+        _cluster.Advance(1);
+        Assert.Equal(RunState.Expired, _cluster.ReadOutcome(2).State);
     }
 
     [Fact]
