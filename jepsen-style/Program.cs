@@ -30,10 +30,11 @@ const string Usage = """
           Corrupt files, kills at chosen steps, lost disks, power cuts and full disks, while jobs run. KIND: steps,
           flip, crash, wiped, hand-over, line, 'power of one', 'power of all', 'disk full', 'large disk full',
           'disk errors', trace, poisoned, 'site loss', spike. Kinds with 'power' and 'full' require root; steps,
-          'disk errors', trace and poisoned a C compiler.
+          'disk errors' and trace a C compiler.
       gray [--mode short|long] [--only NAME]
-          Gray failures that degrade nodes. NAME: 'clock ahead', 'clock behind', 'frozen disk', busy, crowd,
-          loops. 'frozen disk' and busy need root.
+          Gray failures that degrade nodes. NAME: 'clock ahead', 'clock behind', addresses, 'frozen disk',
+          'paused disks', returning, busy, crowd, loops. crowd runs only in long mode. 'frozen disk', returning and busy
+          require root, and 'paused disks' a C compiler.
       guarantees [--seed 1] [--secs 60] [--rounds 1] [--clients DIR] [--dotnet-driver PATH]
           A random workload through every client and an outbox, under kills, suspensions, partitions and dropped
           connections. Each round has a new cluster and the next seed. Requires Python, Node.js and PostgreSQL.

@@ -28,7 +28,7 @@ internal sealed class BadNetworkSuite(string schedd)
             for (var i = 0; i < rounds; i++)
             {
                 await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed + i}");
-                var what = await SpoilAsync(i % 3, cluster, relays, traffic);
+                var what = await SpoilAsync((seed + i) % 3, cluster, relays, traffic);
                 Array.ForEach(relays, static relay => (relay.LateOneIn, relay.BytesPerSecond) = (0, 0));
                 yield return await ConvergenceCheck.CheckAsync(
                     Kind, seed + i, $"{what}, {traffic.WorstGapMs} ms without a submit", cluster, traffic,

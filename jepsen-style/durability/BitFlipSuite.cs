@@ -14,6 +14,10 @@ internal sealed class BitFlipSuite(string schedd)
     private const int Submits = 300;
     private const int Successes = 100;
 
+    // The exit codes of 'schedd verify'. A node must start from a directory whose damage is recoverable.
+    private const int CorruptCode = 1;
+    private const int RecoverableCode = 3;
+
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(20);
 
@@ -35,6 +39,12 @@ internal sealed class BitFlipSuite(string schedd)
         }
 
         await node.KillAsync();
+        if (await VerifyAsync(node.Directory) is (not (0 or RecoverableCode), var text))
+        {
+            yield return new Round(Kind, seed, RoundResult.Failed, $"verify rejected the intact directory: {text}");
+            yield break;
+        }
+
         var whole = node.Directory + ".whole";
         Directory.Move(node.Directory, whole);
         for (var i = 0; i < rounds; i++)
@@ -50,9 +60,11 @@ internal sealed class BitFlipSuite(string schedd)
     {
         var what = Damage(node.Directory, new Random(seed));
         var (code, text) = await VerifyAsync(node.Directory);
-        if (code != 0)
+        if (code is not (0 or RecoverableCode))
         {
-            return Of(RoundResult.Held, $"{what}: verify reported {text}");
+            return Of(
+                code == CorruptCode ? RoundResult.Held : RoundResult.Failed,
+                $"{what}: verify exited with code {code}: {text}");
         }
 
         File.Delete(node.LogFile);
@@ -60,10 +72,13 @@ internal sealed class BitFlipSuite(string schedd)
         if (!await LeadsAsync(cluster, node))
         {
             await node.KillAsync();
-            return node.ExitCode != 137 && File.ReadAllText(node.LogFile).Contains("schedd:", StringComparison.Ordinal)
+            var hasReported = node.ExitCode != 137
+                && File.ReadAllText(node.LogFile).Contains("schedd:", StringComparison.Ordinal);
+            return hasReported && code != RecoverableCode
                 ? Of(RoundResult.Held, $"{what}: startup reported {node.LastLines(1)}")
                 : Of(
-                    RoundResult.Failed, $"{what}: the node neither started nor reported an error: {node.LastLines(5)}");
+                    RoundResult.Failed,
+                    $"{what}: verify exited with code {code}, and the node did not start: {node.LastLines(5)}");
         }
 
         await cluster.CatchUpTimeAsync(isRestored: false, CancellationToken.None);

@@ -107,7 +107,7 @@ internal static class DurabilityCommand
         (CrashPointSuite.Kind, 4, 10_000,
             (seed, rounds, directory) => new CrashPointSuite(schedd).RunAsync(seed, rounds, directory)),
         (DiskFullSuite.Kind, 1, 3, new DiskFullSuite(schedd, 600, 160, submitters: 4).RunAsync),
-        (DiskErrorSuite.Kind, 1, 20, new DiskErrorSuite(schedd).RunAsync),
+        (DiskErrorSuite.Kind, 1, 28, new DiskErrorSuite(schedd).RunAsync),
         (CrashSuite.Kind, 1, 30, new CrashSuite(schedd).RunAsync),
         (BadNetworkSuite.Kind, 1, 15, new BadNetworkSuite(schedd).RunAsync),
         (SyncTraceSuite.Kind, 1, 5, new SyncTraceSuite(schedd).RunAsync),
@@ -140,10 +140,8 @@ internal static class DurabilityCommand
             Console.WriteLine($"{round.Kind} {round.Seed} {round.End}: {round.What} [FAIL]");
         }
 
-        // CI has every prerequisite, so a skipped round is a failure there.
-        var maySkip = Environment.GetEnvironmentVariable("CI") != "true";
         var isWell = rounds.All(
-            round => round.End == RoundResult.Held || (maySkip && round.End == RoundResult.Skipped));
+            round => round.End == RoundResult.Held || (Prerequisites.MayBeMissing && round.End == RoundResult.Skipped));
         Console.WriteLine(JsonSerializer.Serialize(new
         {
             work = "durability",

@@ -25,7 +25,8 @@ internal sealed class LeadershipTransferSuite(string schedd)
             await traffic.ReachAsync(150, 50, CancellationToken.None);
             var leader = await cluster.FindLeaderAsync(CancellationToken.None);
             var transferee = cluster.Nodes.First(node => node != leader);
-            if (i % 2 == 0)
+            var isTransfer = (seed + i) % 2 == 1;
+            if (isTransfer)
             {
                 using var client = cluster.NewClient();
                 await client.TransferLeadershipAsync(transferee.Name);
@@ -36,7 +37,7 @@ internal sealed class LeadershipTransferSuite(string schedd)
             }
 
             await traffic.ReachAsync(150, 50, CancellationToken.None);
-            if (i % 2 != 0)
+            if (!isTransfer)
             {
                 leader.Start();
             }
@@ -44,7 +45,7 @@ internal sealed class LeadershipTransferSuite(string schedd)
             var gap = traffic.WorstGapMs;
             var round = await ConvergenceCheck.CheckAsync(
                 Kind, seed + i,
-                $"{leader.Name} {(i % 2 == 0 ? "to " + transferee.Name : "stopped")}, {gap} ms without a submit",
+                $"{leader.Name} {(isTransfer ? "to " + transferee.Name : "stopped")}, {gap} ms without a submit",
                 cluster, traffic, CancellationToken.None);
             yield return gap <= MaxGapMs ? round : round with { End = RoundResult.Failed };
         }

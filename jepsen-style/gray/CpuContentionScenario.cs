@@ -13,11 +13,6 @@ internal sealed class CpuContentionScenario(string schedd) : IGrayScenario
 
     public async Task<ScenarioResult> RunAsync(string directory, bool isShort, CancellationToken cancellation)
     {
-        if (isShort)
-        {
-            return ScenarioResult.NotTried("takes up to a minute; use --mode long");
-        }
-
         using var cluster = new ProductionCluster(schedd, directory);
         var leader = await cluster.StartAsync(cancellation);
         await cluster.StartWorkloadAsync();

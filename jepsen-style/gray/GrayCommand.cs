@@ -27,7 +27,7 @@ internal static class GrayCommand
             new DiskPauseScenario(schedd),
             new RejoinScenario(schedd),
             new CpuThrottleScenario(schedd),
-            new CpuContentionScenario(schedd),
+            .. form == "long" ? [new CpuContentionScenario(schedd)] : Array.Empty<IGrayScenario>(),
             new NoisyNeighborScenario(schedd),
         ];
         var only = arguments.Text("--only");
@@ -50,7 +50,7 @@ internal static class GrayCommand
             results.Add((scenario.Name, result));
         }
 
-        var wrong = results.Count(static it => it.Result.IsCorrect == false);
+        var wrong = results.Count(static it => !(it.Result.IsCorrect ?? Prerequisites.MayBeMissing));
         Console.WriteLine(JsonSerializer.Serialize(new
         {
             work = "gray",

@@ -25,12 +25,12 @@ internal sealed record DiskErrorPlan(DiskFault Fault, string Place, int Spared, 
     /// <summary>Whether the target file is written only while installing a checkpoint from the leader.</summary>
     public bool NeedsInstallation => Place is Incoming;
 
-    /// <summary>Generates a plan from a seed. Any four consecutive seeds cover all kinds of fault.</summary>
+    /// <summary>Generates a plan from a seed. Any 28 consecutive seeds cover every fault in every place.</summary>
     public static DiskErrorPlan Of(int seed)
     {
         var random = new Random(seed);
         var fault = (DiskFault)(1 + (seed % 4));
-        var place = Places[random.Next(Places.Length)];
+        var place = Places[seed % Places.Length];
         var spared = place is Vote ? 0 : random.Next(MaxSpared + 1);
         return new DiskErrorPlan(fault, place, spared, IsOnce: random.Next(2) == 0, IsOnLeader: random.Next(2) == 0);
     }
