@@ -1,7 +1,7 @@
 namespace Sched.JepsenStyle.Soak;
 
-/// <summary>A series' peaks in the two halves of the window. A half without samples has the peak NaN.</summary>
-/// <param name="Limit">The highest peak that the second half may have.</param>
+/// <summary>A series' averages in the two halves of the window. A half without samples has NaN.</summary>
+/// <param name="Limit">The highest average that the second half may have.</param>
 internal sealed record Growth(string Metric, string Series, double First, double Second, double Limit)
 {
     public bool IsTolerated => Second <= Limit;
@@ -11,7 +11,7 @@ internal sealed record Growth(string Metric, string Series, double First, double
 }
 
 /// <summary>
-/// Compares the peaks in the two halves of the run's last 30 minutes. Each half contains both kinds of kill.
+/// Compares the averages in the two halves of the run's last 30 minutes. Each half contains both kinds of kill.
 /// </summary>
 internal static class GrowthRule
 {
@@ -41,22 +41,22 @@ internal static class GrowthRule
             .. from tolerance in Tolerances
                let measured = samples.Where(sample => sample.Metric == tolerance.Metric.Name).ToArray()
                from series in measured.Select(static sample => sample.Series).Distinct().DefaultIfEmpty("nothing")
-               let first = PeakOf(measured, series, end - (2 * half), end - half)
-               let second = PeakOf(measured, series, end - half, end)
+               let first = AverageOf(measured, series, end - (2 * half), end - half)
+               let second = AverageOf(measured, series, end - half, end)
                select new Growth(
                    tolerance.Metric.Name, series, first, second, (first * tolerance.Ratio) + tolerance.Slack),
         ];
     }
 
-    // The highest latency is the random length of an election. Each latency sample is a percentile of its own interval,
-    // so the median sample is compared instead.
-    private static double PeakOf(Sample[] measured, string series, double afterSeconds, double untilSeconds)
+    // Steady growth moves the mean as far as the peak, but the peaks of a flat sawtooth differ by more than the slack.
+    // Latency uses the median sample, because the random length of an election would dominate its mean.
+    private static double AverageOf(Sample[] measured, string series, double afterSeconds, double untilSeconds)
     {
         var sorted = measured
             .Where(each => each.Series == series && afterSeconds < each.Seconds && each.Seconds <= untilSeconds)
             .OrderBy(static each => each.Value).ToArray();
         return sorted.Length == 0 ? double.NaN
             : sorted[0].Metric == Metric.StartLatency.Name ? sorted[sorted.Length / 2].Value
-            : sorted[^1].Value;
+            : sorted.Average(static each => each.Value);
     }
 }

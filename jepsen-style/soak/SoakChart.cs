@@ -34,7 +34,7 @@ internal sealed class SoakChart(IReadOnlyList<Sample> samples, SoakPlan plan)
             $"<g transform=\"translate({Margin + (i % Columns * PanelWidth)} {Margin + (i / Columns * PanelHeight)})\">"
             + $"\n{Panel(metric)}\n</g>");
         var note = $"{plan.Rate} jobs/s with a retention of {plan.RetentionHours} h, by minute. Dashed lines are "
-            + "kills. Peaks must not grow in the shaded area.";
+            + "kills. Usage must not grow in the shaded area.";
         return $"""
             <svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}">
             <title>Soak test</title>

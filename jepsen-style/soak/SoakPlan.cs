@@ -19,7 +19,7 @@ internal sealed record SoakPlan(int Minutes, int Rate, int RetentionHours)
 
     public long RetainedJobs => Rate * (long)Math.Min(Duration.TotalSeconds, Retention.TotalSeconds);
 
-    /// <summary>The end of the run, in which peaks must not grow.</summary>
+    /// <summary>The end of the run, in which usage must not grow.</summary>
     public TimeSpan Window => Scale(TimeSpan.FromMinutes(30));
 
     /// <summary>How long the nodes have a reason to grow.</summary>

@@ -22,7 +22,7 @@ internal static class SoakReport
     private static bool CheckGrowth(Sample[] samples, SoakPlan plan)
     {
         var growths = GrowthRule.Check(samples, plan);
-        Console.WriteLine($"Peaks in the two halves of the last {plan.Window.TotalMinutes:0.##} minutes:");
+        Console.WriteLine($"Averages in the two halves of the last {plan.Window.TotalMinutes:0.##} minutes:");
         Array.ForEach(growths, static growth => Console.WriteLine($"  {growth}"));
         if (!plan.ReachesSteadyState)
         {

@@ -20,6 +20,13 @@ public sealed class GrowthRuleTests
         Assert.False(IsTolerated(Metric.Memory, static minute => 450 + (10 * minute)));
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(20, false)]
+    public void A_sawtooth_with_one_high_peak_neither_fails_nor_hides_growth(int growth, bool isTolerated) =>
+        Assert.Equal(isTolerated, IsTolerated(
+            Metric.Disk, minute => 2_300 + (minute == 119 ? 600 : minute % 5 * 75) + (growth * (minute - 90))));
+
     [Fact]
     public void A_peak_before_the_window_does_not_hide_growth() =>
         Assert.False(IsTolerated(Metric.Memory, static minute => minute == 55 ? 9_000 : 10 * minute));
