@@ -92,7 +92,9 @@ public sealed class LogCompactor : IDisposable
 
     private bool ShouldCompact(long begin, long until, bool isSpaceShort)
     {
-        if (EstimateLiveBytes(begin, until, SamplePagesPerRange) <= (until - begin) / 2)
+        // Records mostly expire in the order of the log. If the last page is still live, the rest of the range is about
+        // to expire too, and its copies would occupy the disk for another retention period.
+        if (IsHalfObsolete(begin, until) && IsHalfObsolete(Math.Max(begin, until - PageBytes), until))
         {
             return true;
         }
@@ -103,6 +105,9 @@ public sealed class LogCompactor : IDisposable
         return end - begin > minObsoleteBytes
             && end - begin - EstimateLiveBytes(begin, end, SamplePagesPerLog) > minObsoleteBytes;
     }
+
+    private bool IsHalfObsolete(long begin, long end) =>
+        EstimateLiveBytes(begin, end, SamplePagesPerRange) <= (end - begin) / 2;
 
     /// <summary>Estimates the live bytes between two addresses by sampling the middles of equal parts.</summary>
     private long EstimateLiveBytes(long begin, long end, int maxSamples)

@@ -7,8 +7,7 @@ using Sched.Store;
 namespace Sched.Server.Storage;
 
 /// <summary>
-/// Compacts the store's log, rate-limited, once enough of it is garbage. The disk space is freed only after two more
-/// checkpoints, because the two retained checkpoints still refer to the old data.
+/// Compacts the store's log, rate-limited, once enough of it is garbage, and takes the checkpoints that free its space.
 /// </summary>
 internal sealed partial class StoreCompactor(
     StoreCheckpointPart store, EngineHost host, Action<CorruptRecordException> corruptionFound, ILogger logger)
@@ -16,27 +15,23 @@ internal sealed partial class StoreCompactor(
 {
     private const long CompactionBytesPerSecond = 20L << 20;
     private const long CompactedBytesPerCheckpoint = 256L << 20;
-    private const int RetainedCheckpointCount = 2;
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MinCheckpointInterval = TimeSpan.FromSeconds(30);
 
     // The maximum time between checks for garbage. Records also become garbage when their retention expires, so the log
     // is checked even if it has not grown.
     private static readonly TimeSpan MaxGarbageCheckInterval = TimeSpan.FromMinutes(5);
 
     private readonly SemaphoreSlim _compactionLock = new(1, 1);
+    private readonly CompactionCheckpoints _checkpoints = new();
     private LogCompactor? _compactor;
     private PeriodicTask? _loop;
     private long _nextGarbageCheckMs;
     private long _logBytesAtLastCheck;
     private long _compactedBytesSinceCheckpoint;
-    private volatile int _pendingCheckpointCount;
     private bool _wasDiskLow;
-    private long _lastCheckpointIndex;
-    private long _nextCheckpointAllowedAtMs;
 
     /// <summary>True while checkpoints are pending that will free disk space.</summary>
-    public bool NeedsCheckpoint => _pendingCheckpointCount > 0;
+    public bool NeedsCheckpoint => _checkpoints.IsPending;
 
     /// <param name="isDiskLow">True when the disk is almost full.</param>
     /// <param name="isOutOfSpace">True when the node must write nothing until space is freed.</param>
@@ -79,44 +74,37 @@ internal sealed partial class StoreCompactor(
         {
             // Take checkpoints to free space by truncating the Raft log. While submissions are rejected, nothing else
             // would trigger one.
-            RequestCheckpoints(log);
+            _checkpoints.Request(log.LatestCheckpointIndex, Environment.TickCount64);
         }
 
         _wasDiskLow = isDiskLow;
 
         // Compaction copies records before it frees space, so when space is low, take the pending checkpoints first.
-        if (!(isDiskLow && _pendingCheckpointCount > 0) && TryCompact(isDiskLow, token) is { } range)
+        if (!(isDiskLow && _checkpoints.IsPending) && TryCompact(isDiskLow, token) is { } range)
         {
             Log.Shortened(logger, range.TotalBytes >> 20, range.LiveBytes >> 20);
             RecordCompactedRange(range, isDiskLow, log);
             await Task.Delay(TimeSpan.FromSeconds((double)range.LiveBytes / CompactionBytesPerSecond), token);
         }
 
-        if (_pendingCheckpointCount > 0 && Environment.TickCount64 >= _nextCheckpointAllowedAtMs)
+        if (_checkpoints.IsDue(log.LatestCheckpointIndex, isDiskLow, Environment.TickCount64))
         {
-            _nextCheckpointAllowedAtMs = Environment.TickCount64 + (long)MinCheckpointInterval.TotalMilliseconds;
             await TakeCheckpointAsync(log, token);
         }
     }
 
     private async Task TakeCheckpointAsync(IClusterView log, CancellationToken token)
     {
-        var latest = await log.TakeCheckpointAsync(token);
-        if (latest > _lastCheckpointIndex)
+        var (startedMs, latestIndex) = (Environment.TickCount64, default(long?));
+        try
         {
-            _lastCheckpointIndex = latest;
-            _pendingCheckpointCount--;
+            latestIndex = await log.TakeCheckpointAsync(token);
         }
-        else
+        finally
         {
-            // The log has too few new entries for a checkpoint. Retry soon: the leader appends entries when a node
-            // needs a checkpoint.
-            _nextCheckpointAllowedAtMs = 0;
+            _checkpoints.RecordAttempt(latestIndex, startedMs);
         }
     }
-
-    private void RequestCheckpoints(IClusterView log) =>
-        (_pendingCheckpointCount, _lastCheckpointIndex) = (RetainedCheckpointCount, log.LatestCheckpointIndex);
 
     private void RecordCompactedRange(in CompactedRange range, bool isDiskLow, IClusterView log)
     {
@@ -124,7 +112,7 @@ internal sealed partial class StoreCompactor(
         if (isDiskLow || _compactedBytesSinceCheckpoint >= CompactedBytesPerCheckpoint)
         {
             _compactedBytesSinceCheckpoint = 0;
-            RequestCheckpoints(log);
+            _checkpoints.Request(log.LatestCheckpointIndex, Environment.TickCount64);
         }
     }
 

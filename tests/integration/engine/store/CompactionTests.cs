@@ -152,6 +152,28 @@ public sealed class CompactionTests : IDisposable
         Assert.InRange(range.LiveBytes, range.TotalBytes / 3, range.TotalBytes / 2);
     }
 
+    [Theory]
+    [InlineData(45_000, false)]
+    [InlineData(70_000, true)]
+    public async Task A_range_is_not_copied_while_its_jobs_expire_in_order(int firstRetained, bool isCompacted)
+    {
+        using var store = Stores.Open(_directory.Path);
+        var spec = new JobSpec { Body = StoreModel.BodyOf(1, 1_000) };
+        for (var seq = 1; seq < 75_000; seq++)
+        {
+            store.Put(new JobRecord { Seq = seq, Spec = spec });
+            if (seq >= firstRetained)
+            {
+                store.Put(new OutcomeRecord { Seq = seq, State = RunState.Succeeded });
+            }
+        }
+
+        await store.CheckpointAsync(1);
+        using var compactor = store.OpenCompactor(new OnlySeen());
+
+        Assert.Equal(isCompacted ? 0 : null, compactor.TryCompact(isSpaceShort: false)?.LiveBytes);
+    }
+
     [Fact]
     public async Task A_log_without_unneeded_entries_is_not_compacted()
     {
