@@ -92,9 +92,7 @@ public sealed class LogCompactor : IDisposable
 
     private bool ShouldCompact(long begin, long until, bool isSpaceShort)
     {
-        // Records mostly expire in the order of the log. If the last page is still live, the rest of the range is about
-        // to expire too, and its copies would occupy the disk for another retention period.
-        if (IsHalfObsolete(begin, until) && IsHalfObsolete(Math.Max(begin, until - PageBytes), until))
+        if (IsHalfObsolete(begin, until) && !IsExpiringInOrder(begin, until))
         {
             return true;
         }
@@ -104,6 +102,15 @@ public sealed class LogCompactor : IDisposable
         var minObsoleteBytes = isSpaceShort ? LogBytes / 8 : (LogBytes / 2) + ThresholdSlackBytes;
         return end - begin > minObsoleteBytes
             && end - begin - EstimateLiveBytes(begin, end, SamplePagesPerLog) > minObsoleteBytes;
+    }
+
+    // Records mostly expire in the order of the log. If a range's last page and the next range are still live, the rest
+    // of the range is about to expire too, and its copies would occupy the disk for another retention period.
+    private bool IsExpiringInOrder(long begin, long until)
+    {
+        var nextUntil = Math.Min(until + _compactionRangeBytes, AlignDownToPage(_faster.Log.SafeReadOnlyAddress));
+        return nextUntil > until
+            && !IsHalfObsolete(Math.Max(begin, until - PageBytes), until) && !IsHalfObsolete(until, nextUntil);
     }
 
     private bool IsHalfObsolete(long begin, long end) =>

@@ -1,43 +1,58 @@
+using Sched.Store;
+
 namespace Sched.Server.Storage;
 
 /// <summary>
 /// Decides when compaction takes a checkpoint. Compacted data is deleted only after two more checkpoints, because the
 /// two retained ones still refer to it. But each checkpoint also truncates the Raft log up to the one before it, so
-/// they keep their distance unless the disk is low.
+/// they keep their distance unless the space is needed soon.
 /// </summary>
 internal sealed class CompactionCheckpoints
 {
     private const int RetainedCheckpointCount = 2;
-    private const long LowDiskIntervalMs = 30_000;
+    private const long CompactedBytesPerRequest = 256L << 20;
+    private const long MinIntervalMs = 30_000;
 
     // Enough log for a node that restarts, which would otherwise have to download the whole store.
-    private const long IntervalMs = 120_000;
+    private const long PreferredIntervalMs = 120_000;
+
+    // Copies occupy the disk beside their originals, so this many end the wait for the preferred interval.
+    private const long UrgentCopiedBytes = 256L << 20;
 
     private volatile int _pendingCount;
-    private long _countedIndex;
-    private long _nextAllowedMs;
-    private long _nextAllowedOnLowDiskMs;
+    private long _compactedBytesSinceRequest;
+    private long _copiedBytesSinceLatest;
+    private long _latestIndex;
+    private long _allowedAtMs;
+    private long _preferredAtMs;
 
     public bool IsPending => _pendingCount > 0;
 
     /// <summary>Asks for the checkpoints that free everything that has been compacted so far.</summary>
-    public void Request(long latestIndex, long nowMs)
+    public void Request() => (_pendingCount, _compactedBytesSinceRequest) = (RetainedCheckpointCount, 0);
+
+    public void RecordCompaction(in CompactedRange range, bool isDiskLow)
     {
-        Count(latestIndex, nowMs);
-        _pendingCount = RetainedCheckpointCount;
+        _compactedBytesSinceRequest += range.TotalBytes;
+        _copiedBytesSinceLatest += range.LiveBytes;
+        if (isDiskLow || _compactedBytesSinceRequest >= CompactedBytesPerRequest)
+        {
+            Request();
+        }
     }
 
-    /// <summary>Counts the node's latest checkpoint if it is new, and says whether to take another one now.</summary>
+    /// <summary>Whether to take a checkpoint now.</summary>
+    /// <param name="latestIndex">
+    /// The node's latest checkpoint. If it was taken for another reason, it only delays the pending ones, because it
+    /// may have begun too early to free the space.
+    /// </param>
+    /// <param name="isDiskLow">True when the disk is almost full.</param>
+    /// <param name="nowMs">A monotonic time.</param>
     public bool IsDue(long latestIndex, bool isDiskLow, long nowMs)
     {
-        // A checkpoint that was taken for another reason may have begun too early to free the space. On a low disk,
-        // no later one would make up for that.
-        if (!isDiskLow)
-        {
-            Count(latestIndex, nowMs);
-        }
-
-        return IsPending && nowMs >= (isDiskLow ? _nextAllowedOnLowDiskMs : _nextAllowedMs);
+        TryAdvance(latestIndex, nowMs);
+        return IsPending && nowMs >= _allowedAtMs
+            && (isDiskLow || _copiedBytesSinceLatest >= UrgentCopiedBytes || nowMs >= _preferredAtMs);
     }
 
     /// <summary>Records the end of a checkpoint that was due.</summary>
@@ -46,21 +61,19 @@ internal sealed class CompactionCheckpoints
     public void RecordAttempt(long? latestIndex, long startedMs)
     {
         // If the log had too few new entries, retry soon: the leader appends entries when a node needs a checkpoint.
-        if (latestIndex is not { } index || Count(index, startedMs))
-        {
-            (_nextAllowedMs, _nextAllowedOnLowDiskMs) = (startedMs + IntervalMs, startedMs + LowDiskIntervalMs);
-        }
+        var isTaken = latestIndex is { } index && TryAdvance(index, startedMs);
+        _pendingCount -= isTaken ? 1 : 0;
+        _allowedAtMs = isTaken || latestIndex is null ? startedMs + MinIntervalMs : 0;
     }
 
-    private bool Count(long latestIndex, long nowMs)
+    private bool TryAdvance(long latestIndex, long nowMs)
     {
-        if (latestIndex <= _countedIndex)
+        if (latestIndex <= _latestIndex)
         {
             return false;
         }
 
-        (_countedIndex, _pendingCount, _nextAllowedMs) =
-            (latestIndex, Math.Max(0, _pendingCount - 1), nowMs + IntervalMs);
+        (_latestIndex, _copiedBytesSinceLatest, _preferredAtMs) = (latestIndex, 0, nowMs + PreferredIntervalMs);
         return true;
     }
 }

@@ -14,7 +14,6 @@ internal sealed partial class StoreCompactor(
         : IAsyncDisposable
 {
     private const long CompactionBytesPerSecond = 20L << 20;
-    private const long CompactedBytesPerCheckpoint = 256L << 20;
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     // The maximum time between checks for garbage. Records also become garbage when their retention expires, so the log
@@ -27,7 +26,6 @@ internal sealed partial class StoreCompactor(
     private PeriodicTask? _loop;
     private long _nextGarbageCheckMs;
     private long _logBytesAtLastCheck;
-    private long _compactedBytesSinceCheckpoint;
     private bool _wasDiskLow;
 
     /// <summary>True while checkpoints are pending that will free disk space.</summary>
@@ -74,7 +72,7 @@ internal sealed partial class StoreCompactor(
         {
             // Take checkpoints to free space by truncating the Raft log. While submissions are rejected, nothing else
             // would trigger one.
-            _checkpoints.Request(log.LatestCheckpointIndex, Environment.TickCount64);
+            _checkpoints.Request();
         }
 
         _wasDiskLow = isDiskLow;
@@ -83,7 +81,7 @@ internal sealed partial class StoreCompactor(
         if (!(isDiskLow && _checkpoints.IsPending) && TryCompact(isDiskLow, token) is { } range)
         {
             Log.Shortened(logger, range.TotalBytes >> 20, range.LiveBytes >> 20);
-            RecordCompactedRange(range, isDiskLow, log);
+            _checkpoints.RecordCompaction(range, isDiskLow);
             await Task.Delay(TimeSpan.FromSeconds((double)range.LiveBytes / CompactionBytesPerSecond), token);
         }
 
@@ -103,16 +101,6 @@ internal sealed partial class StoreCompactor(
         finally
         {
             _checkpoints.RecordAttempt(latestIndex, startedMs);
-        }
-    }
-
-    private void RecordCompactedRange(in CompactedRange range, bool isDiskLow, IClusterView log)
-    {
-        _compactedBytesSinceCheckpoint += range.TotalBytes;
-        if (isDiskLow || _compactedBytesSinceCheckpoint >= CompactedBytesPerCheckpoint)
-        {
-            _compactedBytesSinceCheckpoint = 0;
-            _checkpoints.Request(log.LatestCheckpointIndex, Environment.TickCount64);
         }
     }
 

@@ -153,16 +153,17 @@ public sealed class CompactionTests : IDisposable
     }
 
     [Theory]
-    [InlineData(45_000, false)]
-    [InlineData(70_000, true)]
-    public async Task A_range_is_not_copied_while_its_jobs_expire_in_order(int firstRetained, bool isCompacted)
+    [InlineData(45_000, 80_000, false)]
+    [InlineData(70_000, 80_000, true)]
+    [InlineData(45_000, 64_000, true)]
+    public async Task A_range_waits_only_while_its_jobs_expire_in_order(int retainedFrom, int until, bool isCompacted)
     {
         using var store = Stores.Open(_directory.Path);
         var spec = new JobSpec { Body = StoreModel.BodyOf(1, 1_000) };
-        for (var seq = 1; seq < 75_000; seq++)
+        for (var seq = 1; seq < 80_000; seq++)
         {
             store.Put(new JobRecord { Seq = seq, Spec = spec });
-            if (seq >= firstRetained)
+            if (seq >= retainedFrom && seq < until)
             {
                 store.Put(new OutcomeRecord { Seq = seq, State = RunState.Succeeded });
             }
@@ -171,7 +172,7 @@ public sealed class CompactionTests : IDisposable
         await store.CheckpointAsync(1);
         using var compactor = store.OpenCompactor(new OnlySeen());
 
-        Assert.Equal(isCompacted ? 0 : null, compactor.TryCompact(isSpaceShort: false)?.LiveBytes);
+        Assert.Equal(isCompacted, compactor.TryCompact(isSpaceShort: false) is not null);
     }
 
     [Fact]
