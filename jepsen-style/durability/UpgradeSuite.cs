@@ -26,7 +26,7 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     // The response fields that the baseline lacks.
-    private static readonly string[] NewFields = ["pauses", "key_overrides", "max_handler_pause"];
+    private static readonly string[] NewFields = ["pauses", "key_overrides", "max_handler_pause", "has_parent_result"];
 
     private long _longestGapMs;
 

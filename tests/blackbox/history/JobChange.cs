@@ -28,8 +28,11 @@ internal sealed record JobChange(ChangeKind Kind, Call Call)
     /// <summary>The target of a move.</summary>
     public string Queue { get; init; } = "";
 
-    /// <summary>Whether a move may take the job out of its key's line, or a cancel revokes its lease.</summary>
+    /// <summary>Whether a move takes the job out of its key's line, or a cancel revokes its lease.</summary>
     public bool IsForced { get; init; }
+
+    /// <summary>Whether a move is forced, or may have run before an upgrade from feature level 1 ended.</summary>
+    public bool MayBeForced { get; init; }
 
     public bool StartsOver { get; init; }
 

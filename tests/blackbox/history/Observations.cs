@@ -97,8 +97,16 @@ internal sealed class Observations
             && job.ShowsLastToken(found) && JobHistory.LastTokenOf(found) < token);
 
     // Feature level 1 treats every move as forced.
-    private void AddChange(JobHistory job, JobChange change) => job.Changes.Add(
-        change.Kind == ChangeKind.Move && MayBeAtLevelOne(change.Start) ? change with { IsForced = true } : change);
+    private void AddChange(JobHistory job, JobChange change) => job.Changes.Add(change.Kind != ChangeKind.Move
+        ? change
+        : change with
+        {
+            IsForced = change.IsForced || WasAtLevelOne(change.Confirmed),
+            MayBeForced = change.IsForced || MayBeAtLevelOne(change.Start),
+        });
+
+    private bool WasAtLevelOne(DateTimeOffset time) =>
+        Array.Find(_levels, call => call.Start > time)?.Response is Cluster { FeatureLevel: < 2 };
 
     private void Add(Call call)
     {

@@ -63,5 +63,6 @@ internal static class ChangeRule
     private static bool IsOrdered(JobHistory job) =>
         job.Spec.Key.Length > 0 && Queues.OrderingOf(job.Spec.Queue) != Ordering.None;
 
-    private static bool IsKeptInLine(JobHistory job) => IsOrdered(job) && !job.Moves.Any(static move => move.IsForced);
+    private static bool IsKeptInLine(JobHistory job) =>
+        IsOrdered(job) && !job.Moves.Any(static move => move.MayBeForced);
 }

@@ -72,7 +72,7 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
         && job.Changes.TrueForAll(change => change.Kind != ChangeKind.Reschedule
             || (!job.Moves.Any() && job.Runs.Exists(run => run.Start < change.Start)));
 
-    private bool MayLeave(JobHistory job) => job.Moves.Any(move => move.IsForced && move.Queue != queue);
+    private bool MayLeave(JobHistory job) => job.Moves.Any(move => move.MayBeForced && move.Queue != queue);
 
     private bool StaysInQueue(JobHistory job) => job.Spec.Queue == queue && !MayLeave(job);
 

@@ -56,6 +56,23 @@ public sealed class ChangeAndRerunRuleTests
     }
 
     [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void A_bulk_move_must_take_an_ordered_job_only_if_the_level_stayed_1(int laterLevel, bool isViolation)
+    {
+        Add(0, new GetClusterRequest(), new Cluster { FeatureLevel = 1 });
+        AddJob(JobState.Scheduled).Spec.Labels[Labels.Group] = "selected";
+        var filter = new JobFilter { Labels = { [Labels.Group] = "selected" } };
+        Add(
+            100,
+            new StartBulkOperationRequest { Id = "bulk", Filter = filter, Move = new() { Queue = Queues.Plain } },
+            new BulkOperation { Id = "bulk", State = BulkState.BulkDone });
+        Add(200, new GetClusterRequest(), new Cluster { FeatureLevel = laterLevel });
+
+        AssertViolation(ChangeRule.TakesEffect, isViolation);
+    }
+
+    [Theory]
     [InlineData("selected", JobState.Cancelled, false)]
     [InlineData("selected", JobState.Scheduled, true)]
     [InlineData("other", JobState.Cancelled, true)]
