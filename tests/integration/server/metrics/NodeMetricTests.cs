@@ -85,13 +85,16 @@ public sealed partial class NodeMetricTests
 
         // The reference lists exactly the metrics that a leader exports, apart from those of the runtime.
         await cluster.LeadAsync(node.Name);
+        using var continuousBackup = new RunningProgram(
+            Checkout.Schedctl, ["backup", cluster.PathOf("repository"), "--follow"], $"http://{node.Address}");
         using var http = new HttpClient();
         await http.GetStringAsync(new Uri($"http://{node.Address}/v1/jobs/a?wait=0.01s"), Stop);
         await node.Api.GetAsync("a");
         var reference = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/reference/metrics.md"), Stop);
         var leading = await ScrapeUntilAsync(
             node, static scrape => scrape.Names.Contains("sched_jobs") && scrape.Values(Calls).Length > 0
-                && scrape.Names.Contains("sched_waits_total"));
+                && scrape.Names.Contains("sched_waits_total")
+                && scrape.Names.Contains("sched_backup_archive_age_seconds"));
         Assert.Equal(
             ListedMetric().Matches(reference).Select(static match => match.Groups[1].Value).Order(),
             leading.Names.Where(static name => !name.StartsWith("dotnet_", StringComparison.Ordinal)).Order());

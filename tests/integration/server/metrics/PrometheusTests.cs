@@ -53,6 +53,7 @@ public sealed partial class PrometheusTests
         ["Log size"] = (1, 1e10),
         ["Checkpoint and backup age checkpoint"] = (0, 600),
         ["Checkpoint and backup age backup"] = (0, 600),
+        ["Checkpoint and backup age continuous backup"] = (0, 120),
         ["Request rate"] = (0, Jobs),
         ["Request errors"] = (0, Jobs),
         ["Submission latency (p99)"] = (1e-6, 20),
@@ -96,6 +97,8 @@ public sealed partial class PrometheusTests
         using var stopClient = new CancellationTokenSource();
         var submitting = KeepSubmittingAsync(first.Api, stopClient.Token);
         await RunAsync($"schedctl backup {cluster.PathOf("sched.backup")}", first, 0);
+        using var continuousBackup = new RunningProgram(
+            Checkout.Schedctl, ["backup", cluster.PathOf("repository"), "--follow"], $"http://{first.Address}");
         await CheckLeaderChangesAsync(prometheus, cluster);
 
         await FiresAsync(prometheus, $"alertname='SchedDiskSlow', sched_node='{third.Name}'", disk.SlowDown);
