@@ -12,6 +12,10 @@ internal sealed partial class World
     private bool _isMembershipChanging;
     private bool _hasMembershipChanged;
 
+    /// <summary>The numbers of the leader's members; empty if there is no leader.</summary>
+    public int[] Members =>
+        Raft.Leader < 0 ? [] : [.. Raft.Disks[Raft.Leader].Members.Nodes.Select(static it => it.Number + 1)];
+
     /// <summary>Retires a removed node, which never uses its data directory again.</summary>
     public void Dismiss(SchedNode node)
     {
@@ -29,8 +33,7 @@ internal sealed partial class World
     // Starts a membership change. Changes are made one at a time, so that at most one member has an empty disk.
     private void ChangeGroup(Fault fault)
     {
-        var members = Raft.Leader < 0 ? [] : Raft.Disks[Raft.Leader].Members.Nodes.Select(static it => it.Number + 1)
-            .ToArray();
+        var members = Members;
         var spare = Enumerable.Range(1, Options.AllNodes).FirstOrDefault(number => !Raft.Disks[number - 1].IsAdmitted);
         var isMember = members.Contains(fault.Target);
         if (_isMembershipChanging || members.Length == 0)

@@ -194,12 +194,18 @@ internal sealed partial class PollingWorker(World world, Process process, Histor
     private Task<(AckLeaseResponse? Response, string? Rejection)> SendAsync(AckLeaseRequest request) =>
         CallAsync((node, token) => Workers(node).AckLeaseAsync(request, cancellationToken: token), CallTimeout);
 
-    // Calls a random node, like a load balancer. Returns the response, the reason for a rejection, or neither.
+    // Like a load balancer, whose health checks drop the spare nodes once the faults have ended. A spare holds each
+    // call until its timeout, so four of them would starve the worker.
+    private int PickNode() => world.IsHealed && world.Members is [_, ..] members
+        ? members[_random.Below(members.Length)]
+        : _random.Below(world.Options.AllNodes) + 1;
+
+    // Returns the response, the reason for a rejection, or neither.
     private async Task<(T?, string?)> CallAsync<T>(
         Func<CallInvoker, CancellationToken, AsyncUnaryCall<T>> start, TimeSpan timeout)
         where T : class
     {
-        var node = world.Network.Connect(process, SchedNode.ApiOf(_random.Below(world.Options.AllNodes) + 1));
+        var node = world.Network.Connect(process, SchedNode.ApiOf(PickNode()));
         using var limit = new CancellationTokenSource(timeout, process.Clock);
         try
         {
