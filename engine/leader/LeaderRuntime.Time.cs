@@ -15,7 +15,7 @@ public sealed partial class LeaderRuntime
     public long NowMs => Term >= 0 ? _clock.NowMs() : _engineHost.Read(static engine => engine.Clock.NowMs);
 
     /// <summary>On the leader, the time from which a new delay counts. It is later while cluster time lags.</summary>
-    public long DelayStartMs => _clock.AgreedMsIfBehind ?? NowMs;
+    public long DelayStartMs => _clock.DelayStartMsIfBehind ?? NowMs;
 
     /// <summary>The time since this node was leader or last heard from a leader.</summary>
     public TimeSpan TimeWithoutLeader =>

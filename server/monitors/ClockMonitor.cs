@@ -34,11 +34,15 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
     private long? _allClocksAgreeSince;
 
     /// <summary>The time on which a majority of the members' clocks agrees; null when there is none.</summary>
-    public static ClockReading? GetMajorityTime(TimeProvider time, PeerTable peers) => ClockVote.FindMajorityReading(
-        [
-            ClockReading.ReadLocal(time),
-            .. peers.PeerLinks.Select(static link => link.ClockEstimator.OffsetWithUncertainty),
-        ]);
+    public static ClockReading? GetMajorityTime(TimeProvider time, PeerTable peers) =>
+        ClockVote.FindMajorityReading(ReadClocks(time, peers));
+
+    /// <summary>One reading per member; null for a clock that is unknown.</summary>
+    public static ClockReading?[] ReadClocks(TimeProvider time, PeerTable peers) =>
+    [
+        ClockReading.ReadLocal(time),
+        .. peers.PeerLinks.Select(static link => link.ClockEstimator.OffsetWithUncertainty),
+    ];
 
     public void CheckClocks()
     {

@@ -41,4 +41,15 @@ internal static class ClockVote
                 clocks.OfType<ClockReading>().Where(clock => clock.OffsetTicks >= agreed)
                     .Min(static clock => clock.OffsetUpperBoundTicks) - agreed)
             : null;
+
+    /// <summary>
+    /// The highest offset that <see cref="FindMajorityOffset"/> can return once all clocks are known exactly; null if
+    /// no majority agrees now. The lowest clock of any majority is at most the median, and an unknown clock may be the
+    /// highest.
+    /// </summary>
+    public static long? FindMaxMajorityOffset(IReadOnlyCollection<ClockReading?> clocks) =>
+        FindMajorityReading(clocks) is null
+            ? null
+            : clocks.Select(static clock => clock?.OffsetUpperBoundTicks ?? long.MaxValue).OrderDescending()
+                .ElementAt(clocks.Count / 2);
 }

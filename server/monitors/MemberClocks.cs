@@ -9,6 +9,8 @@ internal sealed class MemberClocks(Replica node, PeerTable peers, NodeReportBuil
 {
     public ClockReading? AgreedTime => ClockMonitor.GetMajorityTime(node.Time, peers);
 
+    public long? MaxAgreedOffsetTicks => ClockVote.FindMaxMajorityOffset(ClockMonitor.ReadClocks(node.Time, peers));
+
     public IEnumerable<long?> PeerOffsetTicks =>
         peers.PeerLinks.Select(static link => link.ClockEstimator.OffsetLowerBoundTicks);
 

@@ -211,7 +211,7 @@ internal sealed partial class ProposalLanes : IDisposable
     }
 
     private bool NeedsAdjustedDueTimes(JobBlock jobs) => jobs.DueIsDelay
-        ? _clock.AgreedMsIfBehind is not null && (jobs.DueMs > 0 || !jobs.DueOffsets.IsEmpty)
+        ? _clock.DelayStartMsIfBehind is not null && (jobs.DueMs > 0 || !jobs.DueOffsets.IsEmpty)
         : _clock.AgreedMsIfFarAhead is not null;
 
     // While cluster time is known to be wrong, adjusts due times so that jobs do not run early after the clock is
@@ -241,7 +241,7 @@ internal sealed partial class ProposalLanes : IDisposable
         _ => command,
     };
 
-    private Command MeasureDelaysFromAgreedTime(Command command) => (command, _clock.AgreedMsIfBehind) switch
+    private Command MeasureDelaysFromAgreedTime(Command command) => (command, _clock.DelayStartMsIfBehind) switch
     {
         (SubmitJobs submit, { } baseMs) => submit with
         {

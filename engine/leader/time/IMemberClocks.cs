@@ -6,6 +6,12 @@ public interface IMemberClocks
     /// <summary>The time on which a majority of the members' clocks agrees; null if there is none.</summary>
     ClockReading? AgreedTime { get; }
 
+    /// <summary>
+    /// The highest offset that <see cref="AgreedTime"/> can reach as more clocks are read, or read more precisely; null
+    /// if there is no agreed time.
+    /// </summary>
+    long? MaxAgreedOffsetTicks { get; }
+
     /// <summary>The peers' wall clocks, as in <see cref="ClockReading.OffsetTicks"/>; null if unknown.</summary>
     IEnumerable<long?> PeerOffsetTicks { get; }
 

@@ -21,6 +21,7 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     private long _lastReadBootTicks;
     private ClockReading _steeringTarget;
     private long? _agreedOffsetTicks;
+    private long? _maxAgreedOffsetTicks;
     private long _epochUnixMs;
     private long _monotonicFloorMs;
     private long _lastEntryTimeMs;
@@ -56,16 +57,22 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     // delay could slow the clock, and slewing takes 2,000 ms to regain each lost millisecond.
     private long TicksAheadOfAgreedTime => Math.Max(0, -LagBehindAgreedTime.Ticks - _steeringTarget.UncertaintyTicks);
 
-    /// <summary>
-    /// The time that the members agree on, if this clock lags behind it; otherwise null. New jobs' delays are measured
-    /// from this time, so that the jobs do not run early when cluster time catches up. Without an agreed time, the
-    /// latest known clock that is at most a few seconds ahead applies.
-    /// </summary>
-    public long? AgreedMsIfBehind =>
+    // The time that the members agree on, if this clock lags behind it; otherwise null. Without an agreed time, the
+    // latest known clock that is at most a few seconds ahead applies.
+    private long? AgreedMsIfBehind =>
         (_agreedOffsetTicks ?? PlausibleWallOffsetTicks) is { } agreed
         && agreed - OffsetFromBootClockTicks > MaxIgnoredLagTicks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
+
+    /// <summary>
+    /// The time from which new delays count if this clock lags, so that they do not end early when it catches up;
+    /// otherwise null. If the lag may end in a jump, it is the latest time that the jump can reach.
+    /// </summary>
+    public long? DelayStartMsIfBehind =>
+        _maxAgreedOffsetTicks is { } latest && latest - OffsetFromBootClockTicks > ClusterTime.SkewTolerance.Ticks
+            ? ToEngineMs(time.BootTicks() + latest)
+            : AgreedMsIfBehind;
 
     /// <summary>
     /// The members' agreed time if this clock is far enough ahead to need a rewind; otherwise null. Due times between
@@ -95,7 +102,8 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     public void StartTerm(ClusterTime lastKnown, ClockReading? agreed)
     {
         OffsetFromBootClockTicks = Math.Min(lastKnown.OffsetTicks, agreed?.OffsetUpperBoundTicks ?? long.MaxValue);
-        (RewindCount, _agreedOffsetTicks) = (lastKnown.RewindCount, agreed?.OffsetTicks);
+        RewindCount = lastKnown.RewindCount;
+        RecordAgreedTime(agreed?.OffsetTicks);
         (_lastReadBootTicks, _monotonicFloorMs) = (time.BootTicks(), 0);
         IsSynchronized = IsPaused = false;
     }
@@ -135,7 +143,11 @@ internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = nul
     /// Records the time the members' clocks agree on, or null if they disagree. Unlike Steer, this does not steer the
     /// clock; the value is only used to adjust the due times of new jobs.
     /// </summary>
-    public void RecordAgreedTime(long? agreedOffsetTicks) => _agreedOffsetTicks = agreedOffsetTicks;
+    public void RecordAgreedTime(long? agreedOffsetTicks)
+    {
+        _agreedOffsetTicks = agreedOffsetTicks;
+        _maxAgreedOffsetTicks = agreedOffsetTicks is null ? null : clocks?.MaxAgreedOffsetTicks;
+    }
 
     /// <summary>The time the members' clocks agree on, in engine milliseconds.</summary>
     public long GetAgreedTimeMs() => ToEngineMs(time.BootTicks() + _steeringTarget.OffsetTicks);

@@ -56,6 +56,24 @@ public sealed class MemberClockTests
     }
 
     [Fact]
+    public void The_agreed_time_can_rise_to_the_median_clock()
+    {
+        const long Ms = TimeSpan.TicksPerMillisecond;
+        ClockReading low = new(0, 100 * Ms), middle = new(300 * Ms, 10 * Ms), high = new(400 * Ms);
+        var wrong = new ClockReading(TimeSpan.TicksPerHour);
+
+        Assert.Equal(0, ClockVote.FindMajorityReading([high, low, null])?.OffsetTicks);
+        Assert.Equal(300 * Ms, ClockVote.FindMajorityReading([high, low, middle])?.OffsetTicks);
+
+        Assert.Equal(400 * Ms, ClockVote.FindMaxMajorityOffset([high, low, null]));
+        Assert.Equal(400 * Ms, ClockVote.FindMaxMajorityOffset([high, low, wrong]));
+        Assert.Equal(310 * Ms, ClockVote.FindMaxMajorityOffset([high, low, middle]));
+        Assert.Equal(310 * Ms, ClockVote.FindMaxMajorityOffset([high, low, middle, null]));
+        Assert.Equal(100 * Ms, ClockVote.FindMaxMajorityOffset([low]));
+        Assert.Null(ClockVote.FindMaxMajorityOffset([wrong, low, null]));
+    }
+
+    [Fact]
     public void A_slow_response_is_ignored()
     {
         Assert.Null(AheadMs);

@@ -78,6 +78,9 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
     /// <summary>How far the member clocks are ahead of true time. Setting this does not change cluster time.</summary>
     public TimeSpan ClocksAhead { get; set; }
 
+    /// <summary>How far the agreed time can still rise, because some of the agreeing clocks are ahead of it.</summary>
+    public TimeSpan ClockSpread { get; set; }
+
     /// <summary>If true, the members have no agreed time.</summary>
     public bool DoClocksDisagree { get; set; }
 
@@ -98,6 +101,8 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
     ClockReading? IMemberClocks.AgreedTime => DoClocksDisagree
         ? null
         : new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ClocksAhead.Ticks);
+
+    long? IMemberClocks.MaxAgreedOffsetTicks => ((IMemberClocks)this).AgreedTime?.OffsetTicks + ClockSpread.Ticks;
 
     IEnumerable<long?> IMemberClocks.PeerOffsetTicks => [];
 

@@ -121,11 +121,14 @@ public sealed class ClusterTimeTests : IDisposable
     }
 
     [Theory]
-    [InlineData(900)]
-    [InlineData(60_000)]
-    public void A_snooze_is_not_cut_short_by_a_forward_jump(int lagMs)
+    [InlineData(900, 0)]
+    [InlineData(60_000, 0)]
+    [InlineData(900, 500)]
+    [InlineData(60_000, 900)]
+    public void A_snooze_is_not_cut_short_by_a_forward_jump(int lagMs, int spreadMs)
     {
         _leader.ClocksAhead = TimeSpan.FromMilliseconds(lagMs);
+        _leader.ClockSpread = TimeSpan.FromMilliseconds(spreadMs);
         _leader.ChangeTerm();
         FixedDurationWorker worker = null!;
         _leader.Run(async () =>
@@ -135,7 +138,7 @@ public sealed class ClusterTimeTests : IDisposable
             await _leader.SubmitAsync("default", "mail", 1);
             await _leader.PauseAsync(TimeSpan.FromMilliseconds(50));
         });
-        _leader.SteerClock(TimeSpan.FromMilliseconds(Math.Max(lagMs, 1_050)));
+        _leader.SteerClock(TimeSpan.FromMilliseconds(Math.Max(lagMs + spreadMs, 1_050)));
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(3)));
 
         Assert.InRange((worker.Starts[1].At - worker.Starts[0].At).TotalMilliseconds, 840, 1_100);
