@@ -9,7 +9,8 @@ namespace Sched.Leader;
 /// An in-flight log entry: its commands and their waiting callers. The log returns this object with the applied entry,
 /// so that results can be routed to the callers.
 /// </summary>
-internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
+/// <param name="delayStartMs">See <see cref="LeaderClock.DelayStartMsIfBehind"/>.</param>
+internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer, long? delayStartMs = null)
 {
     /// <summary>
     /// The most wait targets in one entry. A target takes few bytes, but applying it may read the store. This is far
@@ -34,6 +35,9 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     /// <summary>True if the entry contains a time advance.</summary>
     public bool HasTimeAdvance { get; private set; }
 
+    /// <summary>The entry's last proposal that makes cluster time jump forward; null if it has none.</summary>
+    public Proposal? TimeStep { get; private set; }
+
     /// <summary>The sessions that get grants in this entry.</summary>
     public List<LiveSession> GrantedSessions { get; } = [];
 
@@ -43,6 +47,9 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 
     /// <summary>True once the command sources have been notified that this entry is no longer in flight.</summary>
     public bool AreSourcesNotifiedOfFinish { get; set; }
+
+    // How far cluster time lags when the next command of this entry is applied.
+    private long LagMs => (delayStartMs - Math.Max(nowMs, (TimeStep?.Command as StepTime)?.ToMs ?? 0)) ?? 0;
 
     /// <summary>
     /// Adds one of the leader's own commands. It always fits, because space is reserved for such commands.
@@ -122,7 +129,8 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     {
         var targets = CountWaitTargets(proposal.Command);
         if (_waitTargetCount + targets > MaxWaitTargetsPerEntry
-            || !writer.TryAdd(proposal.Id, proposal.Caller, proposal.Command, reservedBytes))
+            || !writer.TryAdd(
+                proposal.Id, proposal.Caller, DelayExtension.Apply(proposal.Command, LagMs), reservedBytes))
         {
             return false;
         }
@@ -130,14 +138,17 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
         _proposals.Add(proposal);
         _waitTargetCount += targets;
         _hasClientCommand |= reservedBytes > 0;
-        TrackCommand(proposal.Command);
+        TrackProposal(proposal);
         return true;
     }
 
-    private void TrackCommand(Command command)
+    private void TrackProposal(Proposal proposal)
     {
-        switch (command)
+        switch (proposal.Command)
         {
+            case StepTime:
+                TimeStep = proposal;
+                break;
             case AdvanceTime:
                 HasTimeAdvance = true;
                 break;

@@ -28,6 +28,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private readonly Queue<Proposal> _carryOverQueue = new();
     private readonly Stack<EntryWriter> _freeEntryWriters = new();
     private ICommandSource[] _commandSources = [];
+    private Proposal? _lastTimeStep;
     private ulong _lastProposalId;
     private long _term = -1;
     private int _featureLevel;
@@ -94,6 +95,7 @@ internal sealed partial class ProposalLanes : IDisposable
         _term = -1;
         _isServing = false;
         _isPaused = false;
+        _lastTimeStep = null;
         Proposal[] waiting = [.. _carryOverQueue, .. _controlBacklog, .. _submitBacklog];
         _carryOverQueue.Clear();
         _controlBacklog.Clear();
@@ -121,13 +123,19 @@ internal sealed partial class ProposalLanes : IDisposable
                 : new NotLeaderException();
         }
 
+        // So is its time.
+        if (!_isServing && (HasDelay(command) || LatenessCorrection.AppliesTo(command)))
+        {
+            throw new NotLeaderException();
+        }
+
         if (!_clock.HasAgreedTime)
         {
             // The members' clocks are otherwise compared only every two seconds.
             _clock.RecordAgreedTime(_options.MemberClocks?.AgreedTime?.OffsetTicks);
         }
 
-        if (command is SubmitBlock block && NeedsAdjustedDueTimes(block.Jobs))
+        if (command is SubmitBlock block && NeedsAdjustedDueTimes(block))
         {
             // Split the block into individual jobs, because due times may need adjusting while the clock is being
             // corrected.
@@ -210,8 +218,15 @@ internal sealed partial class ProposalLanes : IDisposable
         _ackDelay.Dispose();
     }
 
-    private bool NeedsAdjustedDueTimes(JobBlock jobs) => jobs.DueIsDelay
-        ? _clock.DelayStartMsIfBehind is not null && (jobs.DueMs > 0 || !jobs.DueOffsets.IsEmpty)
+    private static bool HasDelay(Command command) => command switch
+    {
+        SubmitJobs submit => Array.Exists(submit.Jobs, static job => job is { DueIsDelay: true, DueMs: > 0 }),
+        SubmitBlock { Jobs: var jobs } => jobs.DueIsDelay && (jobs.DueMs > 0 || !jobs.DueOffsets.IsEmpty),
+        _ => command is RescheduleJobs { DueIsDelay: true, DueMs: > 0 },
+    };
+
+    private bool NeedsAdjustedDueTimes(SubmitBlock block) => block.Jobs.DueIsDelay
+        ? HasDelay(block) && _clock.DelayStartMsIfBehind is not null
         : _clock.AgreedMsIfFarAhead is not null;
 
     // While cluster time is known to be wrong, adjusts due times so that jobs do not run early after the clock is
@@ -221,12 +236,10 @@ internal sealed partial class ProposalLanes : IDisposable
             ? ConvertDueTimesToDelays(command, baseMs, _clock.NowMs())
             : MeasureDelaysFromAgreedTime(command);
 
-    // Like its feature level, a term's time is known only after its first command was applied.
     private Command CorrectLateness(Command command) =>
-        !LatenessCorrection.AppliesTo(command) ? command
-        : !_isServing ? throw new NotLeaderException()
-        : _featureLevel < FeatureLevels.Version1 ? command
-        : LatenessCorrection.Apply(command, _clock.NowMs(), _clock.LeadMs);
+        _featureLevel >= FeatureLevels.Version1 && LatenessCorrection.AppliesTo(command)
+            ? LatenessCorrection.Apply(command, _clock.NowMs(), _clock.LeadMs)
+            : command;
 
     private static Command ConvertDueTimesToDelays(Command command, long baseMs, long clockMs) => command switch
     {
@@ -253,12 +266,6 @@ internal sealed partial class ProposalLanes : IDisposable
         (RescheduleJobs { DueIsDelay: true, DueMs: > 0 } change, { } baseMs)
             when MeasureDelayFrom(baseMs, change.DueMs) is var (dueMs, isDelay) =>
             change with { DueMs = dueMs, DueIsDelay = isDelay },
-        (AckRuns ack, { } baseMs) => ack with
-        {
-            Items = Array.ConvertAll(ack.Items, item => ExtendAckDelay(item, baseMs - _clock.NowMs())),
-        },
-        (SaveState { Suspension: { } wait } save, { } baseMs) =>
-            save with { Suspension = ExtendSuspension(wait, Math.Max(0, baseMs - _clock.NowMs())) },
         _ => command,
     };
 
@@ -271,24 +278,6 @@ internal sealed partial class ProposalLanes : IDisposable
             ? (Math.Min(delayMs + lagMs, Limits.MaxDueMs), true)
             : (baseMs + delayMs, false);
     }
-
-    // Lengthens a snooze, a pause or a requested retry delay by the time that the coming jump will skip.
-    private static AckItem ExtendAckDelay(AckItem item, long lagMs)
-    {
-        var delayMs = item.AckType switch
-        {
-            AckType.Snooze => Math.Max(item.DelayMs, Limits.MinSnoozeMs),
-            AckType.KeyRateLimited or AckType.QueueRateLimited => Math.Max(item.DelayMs, Limits.MinHandlerPauseMs),
-            _ => item.DelayMs,
-        };
-        return delayMs > 0 ? item with { DelayMs = Math.Min(delayMs + lagMs, Limits.MaxDueMs) } : item;
-    }
-
-    private static Suspension ExtendSuspension(Suspension wait, long lagMs) => wait with
-    {
-        MinMs = Math.Min(wait.MinMs + lagMs, Limits.MaxSuspensionMs),
-        TimeoutMs = Math.Min(wait.TimeoutMs + lagMs, Limits.MaxSuspensionMs),
-    };
 
     // Owners take turns at the read budget: of the commands that got none of it, one per owner goes first next time.
     private void EnqueueRemainder(Proposal proposal)
@@ -320,9 +309,12 @@ internal sealed partial class ProposalLanes : IDisposable
             PauseProposing();
         }
 
-        while (_isServing && !_isPaused && _freeEntryWriters.Count > 0)
+        // The delays in an entry depend on whether a preceding jump of cluster time is applied, so wait for its result.
+        while (_isServing && !_isPaused && _freeEntryWriters.Count > 0
+            && _lastTimeStep is not { Completion.IsCompleted: false })
         {
             var entry = BuildEntry();
+            _lastTimeStep = entry.TimeStep;
             if (entry.Proposals.Count == 0)
             {
                 _freeEntryWriters.Push(entry.Writer);
@@ -338,7 +330,7 @@ internal sealed partial class ProposalLanes : IDisposable
         // The last free in-flight slot is reserved for control commands, so that acks and time advances never wait
         // behind entries full of submits.
         var canAddSubmits = _freeEntryWriters.Count > 1 || _options.MaxEntriesInFlight == 1;
-        var entry = new PendingEntry(_term, _clock.NowMs(), _freeEntryWriters.Pop());
+        var entry = new PendingEntry(_term, _clock.NowMs(), _freeEntryWriters.Pop(), _clock.DelayStartMsIfBehind);
         try
         {
             BuildEntry(entry, canAddSubmits);

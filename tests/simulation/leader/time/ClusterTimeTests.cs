@@ -1,4 +1,5 @@
 using Sched.Engine;
+using Sched.Engine.Applier;
 using Sched.Leader;
 using Xunit;
 
@@ -142,6 +143,52 @@ public sealed class ClusterTimeTests : IDisposable
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(3)));
 
         Assert.InRange((worker.Starts[1].At - worker.Starts[0].At).TotalMilliseconds, 840, 1_100);
+    }
+
+    [Fact]
+    public void Snoozes_before_during_and_after_a_forward_jump_keep_their_length()
+    {
+        const int Jobs = 200;
+        _leader.ClocksAhead = TimeSpan.FromMinutes(5);
+        _leader.ChangeTerm();
+        FixedDurationWorker worker = null!;
+        _leader.Run(async () =>
+        {
+            worker = await _leader.OpenAsync(
+                "default", "mail", slots: 20, prefetch: 20, TimeSpan.FromMilliseconds(1), ackOf: _ => AckType.Snooze);
+            await _leader.SubmitAsync("default", "mail", Jobs);
+            while (worker.Starts.Count < Jobs / 2)
+            {
+                await _leader.PauseAsync(TimeSpan.FromMilliseconds(1));
+            }
+        });
+        Assert.InRange(worker.Starts.Count, Jobs / 2, Jobs - 1);
+        _leader.SteerClock(_leader.ClocksAhead);
+        _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(1.5)));
+
+        var startsByJob = worker.Starts.GroupBy(static start => start.Seq, static start => start.At).ToArray();
+        Assert.Equal(Jobs, startsByJob.Length);
+        Assert.All(startsByJob, static starts => Assert.InRange(
+            (starts.ElementAtOrDefault(1) - starts.First()).TotalMilliseconds, 1_000, 1_100));
+    }
+
+    [Fact]
+    public void A_delay_is_rejected_until_the_term_has_a_time()
+    {
+        _leader.Log.Depose();
+        _leader.Rest(TimeSpan.FromSeconds(1));
+        _leader.Log.Elect();
+        while (_leader.Runtime.Term < 0)
+        {
+            _leader.RunEvents(1);
+        }
+
+        _leader.Run(async () =>
+        {
+            Assert.False(_leader.Runtime.IsLeading);
+            await Assert.ThrowsAsync<NotLeaderException>(() => _leader.SubmitAsync("default", "mail", 1, delayMs: 1));
+            Assert.Single(await _leader.SubmitAsync("default", "mail", 1));
+        });
     }
 
     [Fact]
