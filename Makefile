@@ -157,9 +157,9 @@ test-guarantees: build ## Check the guarantees through every client, under fault
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style guarantees --secs $(SECS) --rounds $(ROUNDS) $(if $(SEED),--seed $(SEED))
 
 MINUTES ?= 120
-RATE ?= 3000
+RATE ?= 2000
 SOAK ?= artifacts/soak
-soak: build ## Run a mixed load with kills, and plot the nodes' usage, as root: MINUTES=120 RATE=3000 SOAK=artifacts/soak
+soak: build ## Run a mixed load with kills, and plot the nodes' usage, as root: MINUTES=120 RATE=2000 SOAK=artifacts/soak
 	@test -f clients/node/dist/index.js || $(MAKE) --no-print-directory node-client
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style soak --minutes $(MINUTES) --rate $(RATE) --out $(SOAK) $(ARGS)
 

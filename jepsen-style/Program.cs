@@ -38,7 +38,7 @@ const string Usage = """
       guarantees [--seed 1] [--secs 60] [--rounds 1] [--clients DIR] [--dotnet-driver PATH]
           A random workload through every client and an outbox, under kills, suspensions, partitions and dropped
           connections. Each round has a new cluster and the next seed. Requires Python, Node.js and PostgreSQL.
-      soak [--minutes 120] [--rate 3000] [--retention-hours 1] [--probe-secs 60] [--out artifacts/soak]
+      soak [--minutes 120] [--rate 2000] [--retention-hours 1] [--probe-secs 60] [--out artifacts/soak]
            [--disk limited|local] [--memory-mb 3072]
           A mixed load with kills and a continuous backup, at the rate or half of what a probe sustains, whichever is
           lower. --probe-secs 0 skips the probe. Restores the backup, and checks the history. Requires the same.

@@ -16,6 +16,9 @@ internal static class SoakCommand
     private const int MaxProbeSeconds = 60;
     private const long DefaultExpectedJobs = 5_000_000;
 
+    // Above 2,700 jobs/s, two hours exceed the cluster's limit of finished jobs, which evicts those of the fixture.
+    private const int DefaultRate = 2_000;
+
     // Each node's limit on a limited disk, including its page cache. The default rate needs about 2 GB without that.
     private const int DefaultMemoryMb = 3_072;
 
@@ -45,7 +48,7 @@ internal static class SoakCommand
         // The fixture's backup schedule fires after eleven hours at the earliest, which would change its inventory.
         var plan = new SoakPlan(
             harness.Options.Number("--minutes", SoakPlan.FullMinutes, 1, 600),
-            harness.Options.Number("--rate", 3_000, JobGroup.Size, 20_000),
+            harness.Options.Number("--rate", DefaultRate, JobGroup.Size, 20_000),
             harness.Options.Number("--retention-hours", 1, 1, 24));
         var findings = await RunClusterAsync(harness, plan, cancellation);
         Array.ForEach(findings, static finding => Console.WriteLine($"FAILED: {finding}"));
