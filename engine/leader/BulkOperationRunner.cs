@@ -57,6 +57,18 @@ internal sealed partial class BulkOperationRunner(
                         : operation.DeferredRuns.Length > 0 ? CreateDeferredStep(operation)
                         : await steps.NextAsync(operation);
 
+                    // The step must not be queued behind a rewind that the following check cannot see yet.
+                    while (!lanes.LastRewind.IsCompleted)
+                    {
+                        await Task.WhenAny(lanes.LastRewind);
+                    }
+
+                    if (IsRequeueFromTheFuture(operation))
+                    {
+                        Log.StoppedByRewind(logger, operation.StartCommand.Id);
+                        next = CreateStopCommand(operation);
+                    }
+
                     var code = (await lanes.ProposeAsync($"change {operation.StartCommand.Id}", next)).Result.Code;
                     if (code == ResultCode.StepRejected)
                     {
@@ -83,6 +95,11 @@ internal sealed partial class BulkOperationRunner(
     private bool HasFailedToApply(BulkView operation) =>
         failedRequests().Contains(RequestFingerprint.Compute(new BulkStep(operation.Number, 0, [], default)));
 
+    // A requeue's due times count from its start, so after a rewind its jobs would wait until that time comes again.
+    private bool IsRequeueFromTheFuture(BulkView operation) =>
+        operation.StartCommand.Change.Kind is BulkKind.Requeue or BulkKind.StartOver
+        && operation.StartedAtMs > host.Read(static engine => engine.Clock.NowMs);
+
     private static BulkStep CreateDeferredStep(BulkView operation) =>
         new(operation.Number, operation.AppliedStepCount + 1, operation.DeferredRuns, operation.SearchCursor);
 
@@ -96,5 +113,9 @@ internal sealed partial class BulkOperationRunner(
     {
         [LoggerMessage(1, LogLevel.Warning, "The next step of bulk operation '{Change}' failed. Retrying.")]
         public static partial void CannotStep(ILogger logger, string change, Exception error);
+
+        [LoggerMessage(2, LogLevel.Warning,
+            "Stopping bulk operation '{Change}', because cluster time was set back to before its start. Run it again.")]
+        public static partial void StoppedByRewind(ILogger logger, string change);
     }
 }

@@ -59,6 +59,9 @@ internal sealed partial class ProposalLanes : IDisposable
     /// <inheritdoc cref="IReplicatedLog.LastQuorumTimestamp"/>
     public long LastQuorumTimestamp => _replicatedLog.LastQuorumTimestamp;
 
+    /// <summary>Completes or fails when the last proposed rewind of cluster time does.</summary>
+    public Task LastRewind { get; private set; } = Task.CompletedTask;
+
     /// <summary>Sets the sources that add the leader's own commands to each entry, in this order.</summary>
     public void SetCommandSources(params ICommandSource[] sources) => _commandSources = sources;
 
@@ -153,6 +156,7 @@ internal sealed partial class ProposalLanes : IDisposable
             _controlBacklog.Add(proposal);
         }
 
+        LastRewind = command is RewindTime ? proposal.Completion : LastRewind;
         ScheduleFlush();
         return proposal.Completion;
     }

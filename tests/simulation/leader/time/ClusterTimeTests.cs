@@ -172,6 +172,32 @@ public sealed class ClusterTimeTests : IDisposable
             (starts.ElementAtOrDefault(1) - starts.First()).TotalMilliseconds, 1_000, 1_100));
     }
 
+    [Theory]
+    [InlineData(BulkKind.Requeue, BulkState.Stopped, 0)]
+    [InlineData(BulkKind.StartOver, BulkState.Stopped, 0)]
+    [InlineData(BulkKind.Cancel, BulkState.Done, 1)]
+    public void A_rewind_stops_a_bulk_requeue_even_if_its_next_step_is_ready(BulkKind kind, BulkState state, long steps)
+    {
+        var step = new TaskCompletionSource<BulkStep>();
+        using var leader = new FaultFreeLeader(nextBulkStep: _ => step.Task);
+        leader.SteerClock(TimeSpan.FromDays(1));
+        leader.Rest(TimeSpan.FromSeconds(1));
+        leader.Run(async () =>
+        {
+            var started = await leader.Runtime.ProposeAsync("test", new StartBulkOperation(
+                "default", "all", new BulkAction(kind), new BulkScope("", 0, IsFailedOnly: false), default));
+            await leader.PauseAsync(TimeSpan.FromSeconds(1));
+
+            leader.Runtime.SteerClock(new ClockReading(leader.Time.WallOffsetTicks()), mayRewind: true);
+            step.SetResult(new BulkStep(started.Result.ReturnValue, 1, [], default));
+            await leader.PauseAsync(TimeSpan.FromSeconds(1));
+        });
+
+        var operation = leader.Read(static engine => engine.BulkOperations.RetainedOperations.Single());
+        Assert.Equal(1, leader.Read(static engine => engine.Clock.RewindCount));
+        Assert.Equal((state, steps), (operation.State, operation.AppliedStepCount));
+    }
+
     [Fact]
     public void A_delay_is_rejected_until_the_term_has_a_time()
     {
