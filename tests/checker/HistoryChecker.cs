@@ -169,6 +169,9 @@ internal sealed class HistoryChecker : IDisposable
         _agreement.Check(entry);
         _calls.Advance(entry.Index, entry.ClockMs);
         _occurrences.Advance(entry.LatestMs);
+
+        // Moves have no order within an entry, so a job may have finished before or after these facts.
+        _keys.Check(entry.Moves);
         foreach (var fact in entry.Facts)
         {
             _keys.Check(fact);
@@ -177,7 +180,8 @@ internal sealed class HistoryChecker : IDisposable
             _families.Check(fact, entry.Index);
         }
 
-        Array.ForEach(entry.Facts, _repeats.Check);
+        _keys.Check(entry.Moves);
+        Array.ForEach(entry.Facts, fact => _repeats.Check(fact, entry.IsAtInitialLevel));
         _delays.Check(entry);
         _orders.Check(entry);
         _moved.Check(entry);

@@ -15,6 +15,9 @@ internal sealed record EntryApplied(
     /// <summary>How far this entry rewound the cluster clock.</summary>
     public long RewindMs { get; init; }
 
+    /// <summary>True if the entry was applied at feature level 1.</summary>
+    public bool IsAtInitialLevel { get; init; }
+
     /// <summary>The highest cluster time during this entry.</summary>
     public long LatestMs => ClockMs + RewindMs;
 }

@@ -82,6 +82,7 @@ internal sealed class ReferenceReplica : IDisposable
             [.. _check.State.Changed.Select(MoveOf)], CountQueues())
         {
             RewindMs = rewindMs,
+            IsAtInitialLevel = _engine.FeatureLevel == FeatureLevels.Initial,
         };
     }
 

@@ -5,12 +5,31 @@ namespace Sched.Tests.Checker.Rules;
 
 /// <summary>
 /// Checks versioned operations on unique keys (P15): exactly those with a new highest version apply, and the job of an
-/// earlier version gets no further lease unless an operator requeues it.
+/// earlier version gets no further lease unless an operator requeues it, or it regains its key.
 /// </summary>
 internal sealed class KeyRules(JobTable jobs, Counts counts)
 {
     private readonly Dictionary<string, KeyOperation> _newest = new(StringComparer.Ordinal);
     private readonly HashSet<long> _outdatedRuns = [];
+
+    // For the run of each key's highest version: the runs of the earlier sets since the key's last cancel.
+    private readonly Dictionary<long, List<long>> _olderRunsByNewestRun = [];
+    private readonly HashSet<long> _regainedRuns = [];
+
+    /// <summary>If a key's newest job finishes without success, an older job that is leased regains the key.</summary>
+    public void Check(Move[] moves)
+    {
+        foreach (var move in moves)
+        {
+            if (move.State is RunState.Cancelled or RunState.Expired or RunState.Dead or RunState.Unknown
+                && _olderRunsByNewestRun.TryGetValue(move.Seq, out var older))
+            {
+                var leased = older.FindAll(seq => jobs.RunOf(seq).State == RunState.Leased);
+                _regainedRuns.UnionWith(leased);
+                _outdatedRuns.ExceptWith(leased);
+            }
+        }
+    }
 
     public void Check(Fact fact)
     {
@@ -44,7 +63,15 @@ internal sealed class KeyRules(JobTable jobs, Counts counts)
             return;
         }
 
-        _outdatedRuns.Add(newest?.Seq ?? 0);
+        List<long> older = [];
+        if (newest is { Seq: > 0 })
+        {
+            older = _olderRunsByNewestRun.Remove(newest.Seq, out var earlier) ? earlier : older;
+            _outdatedRuns.UnionWith([newest.Seq, .. older.Where(_regainedRuns.Remove)]);
+            older.Add(newest.Seq);
+        }
+
+        _olderRunsByNewestRun[operation.Seq] = older;
         _newest[operation.Key] = operation;
     }
 }

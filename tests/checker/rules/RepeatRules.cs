@@ -28,7 +28,7 @@ internal sealed class RepeatRules(JobTable jobs, Counts counts)
         Overdue,
     }
 
-    public void Check(Fact fact)
+    public void Check(Fact fact, bool isAtInitialLevel)
     {
         switch (fact)
         {
@@ -54,10 +54,10 @@ internal sealed class RepeatRules(JobTable jobs, Counts counts)
                 _reportedAtInitialLevel[reported.Session] = reported.Tokens;
                 break;
             case RunRequeued requeued:
-                Requeue(jobs.RunOf(requeued.Seq));
+                Requeue(jobs.RunOf(requeued.Seq), isAtInitialLevel);
                 break;
             case JobChanged { Code: ResultCode.Done, Queue: null } changed when jobs[changed.Job].Run is { } run:
-                Requeue(run);
+                Requeue(run, isAtInitialLevel);
                 break;
         }
     }
@@ -97,6 +97,7 @@ internal sealed class RepeatRules(JobTable jobs, Counts counts)
         var end = ack.AckType != AckType.None ? LeaseEnd.Acked
             : ack.SaysStarted ? LeaseEnd.ReleasedStarted
             : LeaseEnd.ReleasedUnstarted;
+        _leasesByToken.GetValueOrDefault(ack.Token)?.HasFailAck |= ack.AckType == AckType.Fail;
         if (TryEnd(ack.Token, end) is { Granted.IsAtMostOnce: false } lease)
         {
             lease.AllowsNewStart |=
@@ -105,12 +106,18 @@ internal sealed class RepeatRules(JobTable jobs, Counts counts)
     }
 
     // The run's state is that before the entry. A leased run may have failed earlier in the entry.
-    private void Requeue(RunFacts run)
+    private void Requeue(RunFacts run, bool isAtInitialLevel)
     {
         if (run.State is RunState.Dead or RunState.Unknown or RunState.Leased
             && _lastLeasesByRun.TryGetValue(run.Seq, out var lease))
         {
             lease.AllowsNewStart = true;
+        }
+
+        // Feature level 1 forgets that a lease was lost if it was then acked with a permanent failure.
+        if (isAtInitialLevel && _lastLeasesByRun.GetValueOrDefault(run.Seq) is { HasFailAck: true } failed)
+        {
+            (failed.End, failed.AllowsNewStart) = (LeaseEnd.Acked, true);
         }
     }
 
@@ -133,5 +140,7 @@ internal sealed class RepeatRules(JobTable jobs, Counts counts)
         public LeaseEnd End { get; set; }
 
         public bool AllowsNewStart { get; set; }
+
+        public bool HasFailAck { get; set; }
     }
 }
