@@ -22,7 +22,7 @@ internal sealed class PolicyOptions
 
     private readonly Option<TimeSpan?> _startDeadline = CheckedOption.Span(
         "--start-deadline",
-        "The job expires if it has not started this long after its due time. Default: no limit.",
+        "The job expires if no worker has received it this long after its due time. Default: no limit.",
         FieldRanges.JobSpec.StartDeadline);
 
     private readonly Option<string?> _onSuccess = new("--on-success")

@@ -61,7 +61,7 @@ public sealed partial class JobEngine : IDisposable
             entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, firing);
         OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, state.TimeZones);
         CalendarHandler = new CalendarHandler(entry, queues, schedules);
-        GrantHandler = new GrantHandler(entry, queues, ready, leases);
+        GrantHandler = new GrantHandler(entry, runs, queues, ready, leases, transitions);
         AckHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
         LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, savedStates, transitions, lookup);
         SaveHandler = new SaveHandler(

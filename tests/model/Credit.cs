@@ -9,13 +9,15 @@ namespace Sched.Tests.Model;
 internal sealed class Credit
 {
     private readonly bool _hasFreeSlot;
+    private readonly bool _enforcesStartDeadlines;
     private long _jobs;
     private long _slots;
     private long _bytes;
     private bool _isFirst = true;
 
-    public Credit(GrantLeases grant, ModelSession session)
+    public Credit(GrantLeases grant, ModelSession session, bool enforcesStartDeadlines)
     {
+        _enforcesStartDeadlines = enforcesStartDeadlines;
         var leased = session.Leased.Count;
         var capacity = Math.Min(Limits.MaxRunsPerGrant, Limits.MaxLeasesPerSession - leased);
         _jobs = Math.Min(Math.Max(0, grant.WindowJobs) - leased, capacity);
@@ -47,7 +49,8 @@ internal sealed class Credit
     /// <summary>
     /// True if the run must not be prefetched, so that it can be granted only to a session with a free handler slot.
     /// </summary>
-    public static bool NeedsSlot(ModelRun run) =>
+    public bool NeedsSlot(ModelRun run) =>
         run.IsAtMostOnce || run.Policy.MaxAttempts == 1
+        || (_enforcesStartDeadlines && run.IsTooLateToStart(long.MaxValue))
         || run.Queue.Limits.WholeQueue.Rate.IsSet || run.Queue.LimitOf(run.Key).Rate.IsSet;
 }

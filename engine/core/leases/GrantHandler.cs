@@ -1,8 +1,16 @@
+using Sched.Wheel;
+
 namespace Sched.Engine;
 
 /// <summary>Leases ready runs from a session's queues, up to the worker's capacity.</summary>
-internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyRuns ready, LeaseTable leases)
+internal sealed class GrantHandler(
+    ApplyContext entry, RunTable runs, QueueTable queues, ReadyRuns ready, LeaseTable leases,
+    RunTransitions transitions)
 {
+    // Grants expire runs only while the log entry has this much of its budget left. Otherwise one queue's overdue runs
+    // would delay the grants of all other queues, and time itself.
+    private const int MinWorkUnitsToExpire = Limits.MaxWorkUnitsPerEntry * 3 / 4;
+
     private readonly List<LeasedRun> _grantedRuns = [];
 
     // Whether this command's worker may receive runs that have saved state.
@@ -108,9 +116,23 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
             && ready.TryFindNextRun(queue, session, _readsSavedState, out var next))
         {
             var ticket = next.Ticket;
+            var deadlineMs = GetStartDeadlineMs(in ticket);
+            if (deadlineMs <= entry.ClockMs)
+            {
+                // The run's timer has not been handled yet. No run finishes while a block is incomplete.
+                if (block >= 0 || entry.WorkUnitsLeft < MinWorkUnitsToExpire)
+                {
+                    break;
+                }
+
+                transitions.FinishRun(runs.FindOrAddRow(in ticket), RunState.Expired, default);
+                continue;
+            }
+
             var policy = queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain);
+            var needsSlot = deadlineMs != long.MaxValue || policy.EffectiveMaxAttempts == 1;
             if ((_grantedRuns.Count > 0 && policy.RunTimeoutMs != runTimeoutMs)
-                || !HasSlotOrCanPrefetch(session, queue, ticket.Seq, policy, in credit)
+                || !HasSlotOrCanPrefetch(session, queue, ticket.Seq, needsSlot, in credit)
                 || !credit.TryChargeRun(1L << ticket.SizeBytesLog2))
             {
                 break;
@@ -132,16 +154,22 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
         return _grantedRuns.Count;
     }
 
+    // At feature level 1, only timers enforce start deadlines.
+    private long GetStartDeadlineMs(in Ticket ticket) =>
+        ticket.IsPlain || entry.FeatureLevel < FeatureLevels.Version1
+            ? long.MaxValue
+            : runs.StartDeadlines.GetDeadlineMs(in ticket);
+
     /// <summary>
     /// Whether the worker may receive this run now. Most runs can be prefetched, but two kinds need a free slot:
     /// runs with one attempt, which could not be retried if the worker were lost before starting them, and runs with a
-    /// rate limit, which must start when they are granted.
+    /// rate limit or a start deadline, which must start when they are granted.
     /// </summary>
     private bool HasSlotOrCanPrefetch(
-        SessionState session, QueueState queue, long seq, RunPolicy policy, in RemainingCredit credit)
+        SessionState session, QueueState queue, long seq, bool needsSlot, in RemainingCredit credit)
     {
         if (credit.FreeWorkerSlots > 0
-            || !(policy.EffectiveMaxAttempts == 1 || queue.Limits.HasRateLimit || ready.HasRateOverride(queue, seq)))
+            || !(needsSlot || queue.Limits.HasRateLimit || ready.HasRateOverride(queue, seq)))
         {
             return true;
         }

@@ -278,19 +278,8 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         return row.State == RunState.Ready && row.DueMs == ticket.Due && row.QueueId == ticket.Queue;
     }
 
-    /// <summary>
-    /// Whether a run has missed its start deadline. Applies only to runs that were never leased, or were released
-    /// before they started.
-    /// </summary>
-    public bool IsPastStartDeadline(in RunRow row, long nowMs) =>
-        row.State != RunState.Leased
-        && row.AttemptCount == 0
-        && row.LeaseToken == 0
-        && !row.MayHaveStarted
-        && !row.HasDefaultOptions
-        && TryGetOptionSlot(row.Seq, out var optionSlot)
-        && OptionRows.GetReadOnly(optionSlot).Options.StartDeadlineMs > 0
-        && row.FirstDueMs + GetStartWindowMs(optionSlot) <= nowMs;
+    /// <summary>Whether a run has missed its start deadline.</summary>
+    public bool IsPastStartDeadline(in RunRow row, long nowMs) => StartDeadlines.GetDeadlineMs(in row) <= nowMs;
 
     /// <summary>What is left of a run's start deadline at its <see cref="RunRow.FirstDueMs"/>.</summary>
     public long GetStartWindowMs(int optionSlot)

@@ -11,6 +11,22 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
 
     public bool HasOverdueRuns => _overdueTimers.Count > 0;
 
+    /// <summary>
+    /// When a run expires; <see cref="long.MaxValue"/> for never. A start deadline applies only to runs that were never
+    /// leased, or were released before they started.
+    /// </summary>
+    public long GetDeadlineMs(in RunRow row) =>
+        row is
+        {
+            State: not RunState.Leased, AttemptCount: 0, LeaseToken: 0, MayHaveStarted: false, HasDefaultOptions: false,
+        }
+            ? GetDeadlineMs(row.Seq, row.FirstDueMs)
+            : long.MaxValue;
+
+    /// <summary>When a ready run expires; <see cref="long.MaxValue"/> for never.</summary>
+    public long GetDeadlineMs(in Ticket ready) =>
+        runs.TryGetSlot(ready.Seq, out var slot) ? GetDeadlineMs(in runs[slot]) : GetDeadlineMs(ready.Seq, ready.Due);
+
     public void SetTimer(in Ticket run, long deadlineMs)
     {
         var atMs = run.Due + deadlineMs;
@@ -84,6 +100,11 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
     }
 
     public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_overdueTimers);
+
+    private long GetDeadlineMs(long seq, long firstDueMs) =>
+        runs.TryGetOptionSlot(seq, out var slot) && runs.OptionRows.GetReadOnly(slot).Options.StartDeadlineMs > 0
+            ? firstDueMs + runs.GetStartWindowMs(slot)
+            : long.MaxValue;
 
     private void ExpireRun(in Ticket timer, RunTransitions transitions)
     {

@@ -9,7 +9,9 @@ internal sealed class GrantRules(ModelState state)
 {
     private readonly QuarantineRules _quarantines = new(state);
 
-    public void Check(GrantLeases grant, Result result, EffectsReader effects)
+    private bool EnforcesStartDeadlines => state.FeatureLevel >= FeatureLevels.Version1;
+
+    public void Check(GrantLeases grant, Result result, EffectsReader effects, Func<long, RunState> findState)
     {
         if (!state.Sessions.TryGetValue(grant.Session, out var session))
         {
@@ -32,7 +34,8 @@ internal sealed class GrantRules(ModelState state)
         }
 
         session.ReadsSavedState = grant is GrantResumableLeases;
-        var credit = new Credit(grant, session);
+        var credit = new Credit(grant, session, EnforcesStartDeadlines);
+        ExpireLateStarts(session, findState);
         for (var granted = 0L; granted < result.ReturnValue;)
         {
             granted += Check(effects.NextBlock(), session, credit);
@@ -48,6 +51,18 @@ internal sealed class GrantRules(ModelState state)
         if (isValid)
         {
             state.MaintenanceNote = !set.IsPaused ? null : set.Note.Length > 0 ? set.Note : state.MaintenanceNote ?? "";
+        }
+    }
+
+    // A grant may expire the overdue runs that it meets. One that it leases instead is found in its block.
+    private void ExpireLateStarts(ModelSession session, Func<long, RunState> findState)
+    {
+        foreach (var run in state.Hurried.Where(run => session.Queues.Contains(run.Queue)).ToList())
+        {
+            if (EnforcesStartDeadlines && findState(run.Seq) == RunState.None)
+            {
+                state.ExpireIfTooLate(run);
+            }
         }
     }
 
@@ -99,6 +114,11 @@ internal sealed class GrantRules(ModelState state)
         {
             throw new ModelMismatchException(
                 $"{run} of {run.Queue} was granted from queue {block.Queue} to session {session.Number}.");
+        }
+
+        if (EnforcesStartDeadlines && run.IsTooLateToStart(state.ClockMs))
+        {
+            throw new ModelMismatchException($"{run} was granted at {state.ClockMs}, after its start deadline.");
         }
 
         if (_quarantines.MustWait(session, run.Queue) || _quarantines.MustPass(session, run))
@@ -202,7 +222,7 @@ internal sealed class GrantRules(ModelState state)
         }
 
         session.MayBeSlotsOnly = !hasCapacity || state.Runs.Values.Any(
-            run => run.State == RunState.Ready && session.Queues.Contains(run.Queue) && Credit.NeedsSlot(run));
+            run => run.State == RunState.Ready && session.Queues.Contains(run.Queue) && credit.NeedsSlot(run));
     }
 
     private bool MayHaveRunOut() => state.EntriesMade >= Limits.MaxWorkUnitsPerEntry / 24;

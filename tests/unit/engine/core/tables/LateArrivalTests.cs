@@ -64,13 +64,15 @@ public sealed class LateArrivalTests
         Assert.Equal((0, 1), (cluster.QueueView.ReadyCount, cluster.QueueView.ExpiredCount));
     }
 
-    [Fact]
-    public void A_reschedule_gives_a_late_job_its_whole_start_deadline()
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(DueMs, false)]
+    public void A_reschedule_gives_a_late_job_its_whole_start_deadline(long dueMs, bool isDelay)
     {
         using var cluster = new KeyedEngine { ClockMs = NowMs };
         cluster.Submit(new NewJob { DueMs = DueMs, Spec = new JobSpec { StartDeadlineMs = 25_000 } });
 
-        cluster.Apply(new RescheduleJobs(KeyedEngine.Namespace, KeyedEngine.Ids(1), 0, true, false));
+        cluster.Apply(new RescheduleJobs(KeyedEngine.Namespace, KeyedEngine.Ids(1), dueMs, isDelay, false));
 
         cluster.Advance(24_999);
         Assert.Equal((1, 0), (cluster.QueueView.ReadyCount, cluster.QueueView.ExpiredCount));
