@@ -255,7 +255,7 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
                 Duplicate = item.Code == ResultCode.Duplicate,
                 Existing = item.Code == ResultCode.ReturnedExisting,
                 State = (JobState)item.State,
-                RetrySafe = job.Id.Length > 0,
+                RetrySafe = job.Id.Length > 0 && item.Code != ResultCode.ReturnedExisting,
                 DueAt = Times.FromUnixMs(epochUnixMs + (existing?.DueMs ?? item.DueMs)),
                 Revision = revision,
             };

@@ -139,6 +139,20 @@ public sealed class SubmitLimitTests(OneNode shared)
     }
 
     [Fact]
+    public async Task A_submission_that_returns_an_existing_job_is_not_safe_to_repeat()
+    {
+        var unique = new UniqueKey { Key = "held", OnConflict = UniqueConflict.ReturnExisting };
+
+        var response = await _node.Api.SubmitManyAsync(
+            new JobSpec { Id = "holder", Type = "a", Unique = unique },
+            new JobSpec { Id = "other", Type = "a", Unique = unique });
+
+        Assert.Equal(
+            [(false, true), (true, false)],
+            response.Results.Select(static result => (result.Submitted.Existing, result.Submitted.RetrySafe)));
+    }
+
+    [Fact]
     public async Task Concurrent_submits_of_one_id_create_one_job_and_report_duplicates()
     {
         // Submit concurrently, so that most requests land in the same log entry.
