@@ -52,7 +52,11 @@ internal static class DurabilityCommand
                 var isAlone =
                     kinds.ToLookup(static it => it.Kind is LeadershipTransferSuite.Kind or SiteLossSuite.Kind);
                 await Parallel.ForEachAsync(isAlone[false], options, RunSuiteAsync);
-                await Parallel.ForEachAsync(isAlone[true], options, RunSuiteAsync);
+                foreach (var suite in isAlone[true])
+                {
+                    await RunSuiteAsync(suite, cancellation);
+                }
+
                 return Report([.. all]);
 
                 async ValueTask RunSuiteAsync((string Kind, int Few, int Many, Run Run) it, CancellationToken stop)
