@@ -36,7 +36,7 @@ internal sealed class HealthEndpoint(
 
         // The stream keeps its request. Unknown fields are allowed in this protocol, and hold an object per two bytes.
         var knownBytes = new HealthCheckRequest { Service = request.Service }.CalculateSize();
-        var bytes = knownBytes + ((request.CalculateSize() - knownBytes) / 2L * RequestMemoryEstimate.BytesPerObject);
+        var bytes = knownBytes + ((long)(request.CalculateSize() - knownBytes) * RequestMemoryEstimate.MaxBytesPerByte);
         using var reservation = new MemoryReservation();
         ApiErrors.ThrowIf(
             reservation.TryReserve(_watchMemoryQuota, client, RequestMemoryGuard.GetOpenRequestBytes(http) + bytes)

@@ -139,9 +139,18 @@ internal sealed class GuardedResponseWriter(
             await WaitForClientAsync(flushing, bytes);
         }
 
-        var result = await flushing;
-        _isAborted |= result.IsCompleted;
-        return result;
+        try
+        {
+            var result = await flushing;
+            _isAborted |= result.IsCompleted;
+            return result;
+        }
+        catch (OperationCanceledException)
+        {
+            // The web server aborts a response whose write is cancelled, but signals that to the request only later.
+            _isAborted = true;
+            throw;
+        }
     }
 
     private async ValueTask WaitForClientAsync(Task sending, long responseBytes)

@@ -11,13 +11,15 @@ namespace Sched.Server.Http;
 /// that arrive in one piece are passed straight through.
 /// </summary>
 /// <param name="reader">Reads what the client sends.</param>
-/// <param name="receive">Waits for the rest of a message, enforcing the timeout and memory quota.</param>
+/// <param name="isFree">Whether a buffer that starts with a complete message needs no memory quota.</param>
+/// <param name="receive">Reads a whole message, enforcing the timeout and memory quota.</param>
 /// <param name="reservation">
 /// The memory reserved for the previous message. It is released on the next read, because the message may be in use
 /// until then.
 /// </param>
 internal sealed class MessageReader(
-    PipeReader reader, Func<PipeReader, ValueTask> receive, MemoryReservation reservation)
+    PipeReader reader, Func<ReadOnlySequence<byte>, bool> isFree, Func<PipeReader, ValueTask<ReadResult>> receive,
+    MemoryReservation reservation)
     : PipeReader, IRequestBodyPipeFeature
 {
     /// <summary>The gRPC message header: a compression flag and a four-byte length.</summary>
@@ -40,23 +42,34 @@ internal sealed class MessageReader(
         return GrpcHeaderBytes + BinaryPrimitives.ReadUInt32BigEndian(head[1..]);
     }
 
+    /// <summary>The first message without its header; empty if it is incomplete, and so cannot be parsed.</summary>
+    public static ReadOnlySequence<byte> GetFirstMessage(in ReadOnlySequence<byte> buffer) =>
+        GetMessageLength(buffer) is var length && length <= buffer.Length
+            ? buffer.Slice(GrpcHeaderBytes, length - GrpcHeaderBytes)
+            : ReadOnlySequence<byte>.Empty;
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         reservation.Dispose();
         var part = await reader.ReadAsync(cancellationToken);
-        if (part.IsCanceled || part.Buffer.IsEmpty
-            || GetMessageLength(part.Buffer) <= Math.Min(RequestMemoryGuard.MaxSmallRequestBytes, part.Buffer.Length))
+        var (buffer, length) = (part.Buffer, GetMessageLength(part.Buffer));
+        if (part.IsCanceled || buffer.IsEmpty
+            || (length <= buffer.Length && buffer.Length <= RequestMemoryGuard.MaxSmallRequestBytes && isFree(buffer)))
         {
             return part;
         }
 
-        reader.AdvanceTo(part.Buffer.Start);
-        await receive(reader);
-        return await reader.ReadAsync(cancellationToken);
+        reader.AdvanceTo(buffer.Start);
+        return await receive(reader);
     }
 
-    public override bool TryRead(out ReadResult result) => reader.TryRead(out result);
+    // Every message must pass the checks in ReadAsync.
+    public override bool TryRead(out ReadResult result)
+    {
+        result = default;
+        return false;
+    }
 
     public override void AdvanceTo(SequencePosition consumed) => reader.AdvanceTo(consumed);
 

@@ -12,23 +12,26 @@ namespace Sched.Server.Http;
 /// </summary>
 internal static class RequestMemoryEstimate
 {
-    /// <summary>A request of up to this length cannot exceed its allowance, so it needs no estimate.</summary>
-    public const int SkipEstimateUpToBytes = 2 * RequestAllowanceBytes / BytesPerObject;
-
+    /// <summary>An unknown field, or about the largest message of a request without its contents.</summary>
     public const int BytesPerObject = 512;
+
+    /// <summary>The most that one byte of a request can need.</summary>
+    public const int MaxBytesPerByte = BytesPerObject / 2;
 
     /// <summary>A string or a list item, without its contents.</summary>
     public const int BytesPerValue = 32;
 
+    // A list item, in an array that grows by doubling.
+    private const int BytesPerPackedItem = 2 * sizeof(long);
+
+    // An empty list or map, and each of a map's entries.
+    private const int BytesPerList = 48;
+    private const int BytesPerMap = 160;
+
     // The protobuf parser's nesting limit. Recursing deeper here could overflow the stack.
     private const int MaxParserDepth = 100;
 
-    // The allowance of each request, which does not count against the client's memory quota. It is small because a poll
-    // or a wait keeps its request for a long time.
-    private const int RequestAllowanceBytes = 256 * BytesPerObject;
-
-    // The allowance of bulk submissions and acks. It is enough for 1,000 jobs with a few headers and labels each.
-    private const int BulkAllowanceBytes = 20_000 * BytesPerObject;
+    private const int MaxVarintBytes = 10;
 
     private static readonly Dictionary<MessageDescriptor, Shape> ShapesByMessageType = [];
 
@@ -43,24 +46,29 @@ internal static class RequestMemoryEstimate
         .. Grpc.Reflection.V1Alpha.ServerReflection.Descriptor.Methods,
     ];
 
-    /// <summary>Returns the bytes that parsing a request allocates beyond its allowance.</summary>
+    /// <summary>Returns the bytes that parsing a request allocates, apart from copies of its strings.</summary>
     /// <param name="method">The path of the RPC. The estimate is 0 if there is no such RPC.</param>
-    /// <param name="request">The JSON body, or the gRPC message including its header.</param>
+    /// <param name="request">The JSON body, or the gRPC message without its header.</param>
     /// <param name="isJson">Whether the request is JSON.</param>
-    public static long EstimateBytesOverAllowance(string method, in ReadOnlySequence<byte> request, bool isJson)
+    public static long EstimateBytes(string method, in ReadOnlySequence<byte> request, bool isJson)
     {
         if (!InputsByMethod.TryGetValue(method, out var input))
         {
             return 0;
         }
 
-        var reader = new SequenceReader<byte>(request.Slice(Math.Min(request.Length, MessageReader.GrpcHeaderBytes)));
-        var bytes = isJson
-            ? JsonMemoryEstimate.EstimateBytes(request, input.Json)
-            : EstimateMessageBytes(ref reader, reader.Length, input.Shape, depth: 0);
-        var isBulk = input.Type == SubmitJobsRequest.Descriptor || input.Type == RunChildrenRequest.Descriptor
-            || input.Type == WorkerMessage.Descriptor;
-        return Math.Max(0, bytes - (isBulk ? BulkAllowanceBytes : RequestAllowanceBytes));
+        if (isJson)
+        {
+            return JsonMemoryEstimate.EstimateBytes(request, input.Json);
+        }
+
+        // The parser tolerates encodings that no client produces, such as a length whose high bits it ignores. Such a
+        // message counts as the worst case, so the estimate need not read it exactly as the parser does.
+        var reader = new SequenceReader<byte>(request);
+        var bytes = 0L;
+        return TryAddMessage(ref reader, request.Length, input.Shape, depth: 0, ref bytes)
+            ? bytes
+            : request.Length * MaxBytesPerByte;
     }
 
     private static MessageDescriptor GetJsonBodyType(MethodDescriptor method) =>
@@ -69,58 +77,79 @@ internal static class RequestMemoryEstimate
             ? method.InputType.FindFieldByName(body).MessageType
             : method.InputType;
 
-    // Unknown fields are rejected only after they are parsed, so each of them counts as an object.
-    private static long EstimateMessageBytes(ref SequenceReader<byte> reader, long end, Shape shape, int depth)
+    // Returns false unless the message is well-formed and ends exactly at the given position. Unknown fields are
+    // rejected only after they are parsed, so each of them counts as an object. So does a field of the wrong wire type.
+    private static bool TryAddMessage(ref SequenceReader<byte> reader, long end, Shape shape, int depth, ref long bytes)
     {
-        long bytes = BytesPerObject;
+        bytes += shape.EmptyBytes;
         while (reader.Consumed < end)
         {
-            var tag = ReadVarint(ref reader);
-            if ((WireFormat.WireType)(tag & 7) == WireFormat.WireType.StartGroup)
+            if (!TryReadFieldHead(ref reader, out var tag, out var length) || length > end - reader.Consumed)
             {
-                // No message has groups, so the parser may take all that follows for unknown fields.
-                bytes += reader.Remaining / 2 * BytesPerObject;
-                reader.AdvanceToEnd();
-                break;
+                return false;
             }
 
-            var field = tag >> 3 < (ulong)shape.Fields.Length ? shape.Fields[tag >> 3] : default;
-            var length = (tag & 7) switch
+            var (number, type) = (WireFormat.GetTagFieldNumber(tag), WireFormat.GetTagWireType(tag));
+            var field = number < shape.Fields.Length ? shape.Fields[number] : null;
+            if (field?.Message is { } inner && type == field.Type && depth < MaxParserDepth)
             {
-                0 => 0 * ReadVarint(ref reader),
-                1 => 8UL,
-                2 => ReadVarint(ref reader),
-                5 => 4UL,
-                _ => 0UL,
-            };
-            var next = reader.Consumed + (long)Math.Min(length, (ulong)reader.Remaining);
+                if (!TryAddMessage(ref reader, reader.Consumed + length, inner, depth + 1, ref bytes))
+                {
+                    return false;
+                }
+
+                continue;
+            }
+
             bytes += field switch
             {
-                { IsKnown: false } => BytesPerObject,
-                { Message: { } inner } when depth < MaxParserDepth =>
-                    EstimateMessageBytes(ref reader, next, inner, depth + 1),
-                { IsPacked: true } => BytesPerValue + (sizeof(long) * (next - reader.Consumed)),
-                _ => BytesPerValue,
+                _ when type == field?.Type => BytesPerValue,
+                { IsRepeated: true } when type == WireFormat.WireType.LengthDelimited =>
+                    BytesPerValue + (BytesPerPackedItem * length),
+                _ => BytesPerObject,
             };
-            reader.Advance(Math.Max(0, next - reader.Consumed));
+            reader.Advance(length);
         }
 
-        return bytes;
+        return true;
     }
 
-    private static ulong ReadVarint(ref SequenceReader<byte> reader)
+    // Reads a field up to its contents, which have the given length. No message has groups.
+    private static bool TryReadFieldHead(ref SequenceReader<byte> reader, out uint tag, out long length)
     {
-        var number = 0UL;
-        for (var shift = 0; reader.TryRead(out var part); shift += 7)
+        var isRead = TryReadVarint(ref reader, out var head) && head <= uint.MaxValue;
+        (tag, length) = ((uint)head, 0);
+        switch (WireFormat.GetTagWireType(tag))
         {
-            number |= (ulong)(part & 0x7F) << shift;
+            case WireFormat.WireType.Varint:
+                return isRead && TryReadVarint(ref reader, out _);
+            case WireFormat.WireType.LengthDelimited when TryReadVarint(ref reader, out var stated):
+                length = (long)stated;
+                return isRead && stated <= int.MaxValue;
+            case WireFormat.WireType.Fixed64:
+                length = sizeof(long);
+                return isRead;
+            case WireFormat.WireType.Fixed32:
+                length = sizeof(int);
+                return isRead;
+            default:
+                return false;
+        }
+    }
+
+    private static bool TryReadVarint(ref SequenceReader<byte> reader, out ulong number)
+    {
+        number = 0;
+        for (var i = 0; i < MaxVarintBytes && reader.TryRead(out var part); i++)
+        {
+            number |= (ulong)(part & 0x7F) << (7 * i);
             if (part < 0x80)
             {
-                break;
+                return true;
             }
         }
 
-        return number;
+        return false;
     }
 
     private static Shape GetShape(MessageDescriptor type)
@@ -128,13 +157,14 @@ internal static class RequestMemoryEstimate
         if (!ShapesByMessageType.TryGetValue(type, out var shape))
         {
             var fields = type.Fields.InFieldNumberOrder();
+            var emptyBytes = type.IsMapEntry ? BytesPerMap : BytesPerValue + fields.Sum(
+                static field => field.IsMap ? BytesPerMap : field.IsRepeated ? BytesPerList : sizeof(long));
             ShapesByMessageType[type] =
-                shape = new Shape(new Field[fields.Count == 0 ? 0 : fields[^1].FieldNumber + 1]);
+                shape = new Shape(emptyBytes, new Field[fields.Count == 0 ? 0 : fields[^1].FieldNumber + 1]);
             foreach (var field in fields)
             {
                 shape.Fields[field.FieldNumber] = new Field(
-                    IsKnown: true,
-                    IsPacked: field is { IsRepeated: true, FieldType: not (FieldType.String or FieldType.Bytes) },
+                    GetWireType(field.FieldType), field.IsRepeated,
                     field.FieldType == FieldType.Message ? GetShape(field.MessageType) : null);
             }
         }
@@ -142,8 +172,17 @@ internal static class RequestMemoryEstimate
         return shape;
     }
 
-    /// <summary>A message type's fields, indexed by field number.</summary>
-    private sealed record Shape(Field[] Fields);
+    private static WireFormat.WireType GetWireType(FieldType type) => type switch
+    {
+        FieldType.Message or FieldType.String or FieldType.Bytes => WireFormat.WireType.LengthDelimited,
+        FieldType.Double or FieldType.Fixed64 or FieldType.SFixed64 => WireFormat.WireType.Fixed64,
+        FieldType.Float or FieldType.Fixed32 or FieldType.SFixed32 => WireFormat.WireType.Fixed32,
+        _ => WireFormat.WireType.Varint,
+    };
 
-    private readonly record struct Field(bool IsKnown, bool IsPacked, Shape? Message);
+    /// <summary>The size of an empty message of a type, and the type's fields by number.</summary>
+    private sealed record Shape(int EmptyBytes, Field?[] Fields);
+
+    /// <summary>A field, with the wire type of a single value.</summary>
+    private sealed record Field(WireFormat.WireType Type, bool IsRepeated, Shape? Message);
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
@@ -11,8 +12,8 @@ using Sched.Server.Workers;
 namespace Sched.Server.Http;
 
 /// <summary>
-/// Protects the node's memory from clients that send partial requests. Peers are trusted. The same quotas cover unread
-/// responses: see <see cref="GuardedResponseWriter"/>.
+/// Protects the node's memory from clients whose requests are partial, or large once they are parsed. Peers are
+/// trusted. The same quotas cover unread responses: see <see cref="GuardedResponseWriter"/>.
 /// </summary>
 internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticator)
 {
@@ -75,15 +76,17 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     public async Task GuardRequestAsync(HttpContext context, RequestDelegate next)
     {
         var (listener, kind) = RequestClass.FromContext(context);
-        if (listener == ListenerKind.Peer)
-        {
-            await next(context);
-            return;
-        }
 
+        // A follower stays charged for a request that it forwards, but not for the messages of a stream that it relays.
         if (IsWorkerStream(context))
         {
             await ServeStreamAsync(context, next);
+            return;
+        }
+
+        if (listener == ListenerKind.Peer)
+        {
+            await next(context);
             return;
         }
 
@@ -109,15 +112,23 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     {
         using var held = new MemoryReservation();
         context.Features.Set<IRequestBodyPipeFeature>(new MessageReader(
-            context.Request.BodyReader, reader => BufferStreamMessageAsync(context, reader, held), held));
+            context.Request.BodyReader, buffer => GetChargedBytes(context, buffer) == 0,
+            reader => ReadStreamMessageAsync(context, reader, held), held));
         await next(context);
     }
 
     // A worker's messages are parsed on the node's scheduler, where a large one is long work.
-    private async ValueTask BufferStreamMessageAsync(HttpContext context, PipeReader reader, MemoryReservation held)
+    private async ValueTask<ReadResult> ReadStreamMessageAsync(
+        HttpContext context, PipeReader reader, MemoryReservation held)
     {
         await BufferRequestAsync(context, reader, held, isStream: true);
-        await node.Scheduler.YieldAsync();
+        var part = await reader.ReadAsync();
+        if (MessageReader.GetMessageLength(part.Buffer) > MaxSmallRequestBytes)
+        {
+            await node.Scheduler.YieldAsync();
+        }
+
+        return part;
     }
 
     // Reserves memory for a dashboard form without reading or authenticating it, because users have no token before
@@ -173,14 +184,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         var (buffer, length) = (part.Buffer, part.Buffer.Length);
         var isComplete = part.IsCompleted || part.IsCanceled || length > MaxRequestBytes
             || (isStream && MessageReader.GetMessageLength(buffer) <= length);
-        bytes = (isComplete, length) switch
-        {
-            (false, _) => Math.Max(length, MaxSmallRequestBytes),
-            (true, <= RequestMemoryEstimate.SkipEstimateUpToBytes) => 0,
-            _ => (length <= MaxSmallRequestBytes ? 0 : length) + RequestMemoryEstimate.EstimateBytesOverAllowance(
-                GetRpcPath(context), buffer, isJson: RequestClass.FromContext(context).Kind == RequestKind.HttpApi),
-        };
-
+        bytes = isComplete ? GetChargedBytes(context, buffer) : Math.Max(length, MaxSmallRequestBytes);
         if (isComplete && !isStream)
         {
             ParseLimiter.SetRequestBytes(context, length);
@@ -199,6 +203,19 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
 
         seen = length;
         return isComplete;
+    }
+
+    // The memory for a complete request, or for a stream's next message and all that has arrived behind it. A buffer
+    // and parsed objects are each free up to the size of a small request.
+    private static long GetChargedBytes(HttpContext context, in ReadOnlySequence<byte> buffer)
+    {
+        var isJson = RequestClass.FromContext(context).Kind == RequestKind.HttpApi;
+        var request = isJson ? buffer : MessageReader.GetFirstMessage(buffer);
+        var parsedBytes = request.Length * RequestMemoryEstimate.MaxBytesPerByte <= MaxSmallRequestBytes
+            ? 0
+            : RequestMemoryEstimate.EstimateBytes(GetRpcPath(context), request, isJson);
+        return (buffer.Length <= MaxSmallRequestBytes ? 0 : buffer.Length)
+            + (parsedBytes <= MaxSmallRequestBytes ? 0 : parsedBytes);
     }
 
     // The memory for a URL and headers that are too large for the minimum reservation.
@@ -224,7 +241,8 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
 
     private async ValueTask ReserveAuthenticatedAsync(HttpContext context, MemoryReservation held, long bytes)
     {
-        var principal = await authenticator.AuthenticateAsync(context);
+        // A stream is authenticated before its first message is read, also if a follower relays it.
+        var principal = context.Features.Get<Caller>()?.Principal ?? await authenticator.AuthenticateAsync(context);
         RoleFilter.ThrowIfDenied(GetRpcPath(context), principal);
         var client = CallerHeaders.GetQuotaKey(context, principal);
         ApiErrors.ThrowIf(held.TryReserve(_authenticatedQuota, client, bytes + GetExtraHeaderBytes(context))

@@ -41,10 +41,14 @@ public sealed class HostileClientTests
         await Task.WhenAll(
             A_partial_request_times_out(node), An_unread_response_times_out(node), An_unread_watch_times_out(node),
             An_unread_page_times_out(node, "/health/live"), An_unread_page_times_out(node, "/v1/unknown"),
-            An_unread_page_times_out(node, "/metrics"), An_unread_reflection_stream_times_out(node));
+            An_unread_page_times_out(node, "/metrics"), An_unread_reflection_stream_times_out(node),
+
+            // This page also has a timeout of its own, and either may fire first.
+            Task.WhenAll(Enumerable.Range(0, 40).Select(_ => An_unread_page_times_out(node, "/v1/openapi.json"))));
         await Too_many_partial_requests_are_rejected(node);
 
         Assert.Null(await node.SubmitAsync("afterwards"));
+        Assert.DoesNotContain(nameof(Exception), node.Process.Text, StringComparison.Ordinal);
     }
 
     // Each request may yet send at least 1 MiB, so together they exceed both of the client's quotas.

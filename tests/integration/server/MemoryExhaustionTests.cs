@@ -65,9 +65,35 @@ public sealed class MemoryExhaustionTests
     });
 
     // Parsing would allocate about 500 bytes for every two bytes of the request.
+    [Theory]
+    [InlineData("")]
+    [InlineData("0A8080808010")] // A field of length 2^32, which the parser reads as 0.
+    public Task Requests_with_a_million_jobs_do_not_exhaust_memory(string prefix) =>
+        OutlastsAsync(connections: 10, client =>
+            SendAsync(client, [.. Convert.FromHexString(prefix), .. Repeat([0x12, 0], 950_000)]));
+
+    // Each message is 16 KB. It needs 3 MB when it is parsed, and the unread response keeps it.
     [Fact]
-    public Task Requests_with_a_million_jobs_do_not_exhaust_memory() => OutlastsAsync(connections: 10, static client =>
-        SendAsync(client, [.. Enumerable.Range(0, 1_900_000).Select(static i => i % 2 == 0 ? (byte)0x12 : (byte)0)]));
+    public Task Small_stream_messages_do_not_exhaust_memory() => OutlastsAsync(connections: 2, static async client =>
+    {
+        byte[] groups = [.. Repeat([0x0B], 50), .. Repeat([0x0C], 50)];
+        await client.CloseWindowsAsync();
+        foreach (var stream in Streams[..100])
+        {
+            await client.OpenAsync(
+                stream, "POST", "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+                ("content-type", "application/grpc"), ("te", "trailers"));
+            await client.SendAsync(stream, [0x3A, 0, .. Repeat(groups, 163)]);
+        }
+
+        var statuses = new List<string>();
+        foreach (var _ in Streams[..100])
+        {
+            statuses.Add(Uri.UnescapeDataString(Encoding.UTF8.GetString(await client.ReadAsync(RawHttp2.Headers))));
+        }
+
+        Assert.Contains(statuses, static status => status.Contains("15 MB", StringComparison.Ordinal));
+    });
 
     [Fact]
     public Task Requests_with_unknown_fields_do_not_exhaust_memory() => OutlastsAsync(connections: 10, static client =>
@@ -182,19 +208,21 @@ public sealed class MemoryExhaustionTests
         await SubmitFromElsewhereAsync(node);
     }
 
-    // Retries a throttled request, as the clients do. The node delays each rejection.
+    // Retries a request that is throttled or exceeds the memory quota, as the clients do.
     private static async Task<SubmitJobsResponse> SubmitAsync(ScheddNode node, JobSpec[] jobs)
     {
         try
         {
             return await node.Api.SubmitManyAsync(jobs);
         }
-        catch (Grpc.Core.RpcException error) when (
-            Wire.Api.ErrorTrailer.Read(error)?.Metadata.ContainsKey("retry_after_ms") == true)
+        catch (Grpc.Core.RpcException error) when (Wire.Api.ErrorTrailer.Read(error)?.Reason == "OVERLOADED")
         {
             return await SubmitAsync(node, jobs);
         }
     }
+
+    private static byte[] Repeat(byte[] bytes, int count) =>
+        [.. Enumerable.Repeat(bytes, count).SelectMany(static each => each)];
 
     private static async Task<ScheddNode> StartWithCappedHeapAsync(ScheddCluster cluster)
     {
