@@ -35,7 +35,7 @@ public sealed class RpcOptions
     /// <summary>Whether the RPC has no side effects.</summary>
     public bool IsReadOnly { get; }
 
-    /// <summary>Whether the RPC may be retried after a lost response. True for every read-only RPC.</summary>
+    /// <summary>Whether every request may be retried after a lost response. True for every read-only RPC.</summary>
     public bool IsIdempotent { get; }
 
     /// <summary>Returns the options of the RPC with exactly this path; null if there is no such public RPC.</summary>
@@ -43,4 +43,15 @@ public sealed class RpcOptions
 
     /// <summary>Returns an RPC's path: <c>/package.Service/Method</c>.</summary>
     public static string PathOf(MethodDescriptor method) => $"/{method.Service.FullName}/{method.Name}";
+
+    /// <summary>
+    /// Whether a request to this RPC may be retried after a lost response. A cancellation by unique key needs a
+    /// version, or else its retry would also cancel a job that was submitted in the meantime.
+    /// </summary>
+    public bool IsSafeToRepeat(object request) => request switch
+    {
+        CancelByUniqueKeyRequest one => one.Version != 0,
+        CancelByUniqueKeysRequest many => many.Cancellations.All(static each => each.Version != 0),
+        _ => IsIdempotent,
+    };
 }

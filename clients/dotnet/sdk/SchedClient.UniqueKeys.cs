@@ -71,12 +71,17 @@ public sealed partial class SchedClient
     /// <param name="cancellationToken">Cancels the request. The jobs may still be cancelled.</param>
     /// <exception cref="SchedException">
     /// <see cref="ErrorReasons.PermissionDenied"/>: this API token may not cancel the job that holds the unique key.
+    /// If the message reports a lost response, the jobs may or may not have been cancelled. The request is not retried
+    /// then, because a retry would also cancel a job that was submitted in the meantime.
     /// </exception>
     public Task<CancelByUniqueKeyResult> CancelByUniqueKeyAsync(
         string uniqueKey, CancellationToken cancellationToken = default) =>
         CancelByUniqueKeyAsync(uniqueKey, version: 0, cancellationToken);
 
-    /// <summary>Cancels the jobs of a unique key, unless it already has this version or a higher one.</summary>
+    /// <summary>
+    /// Cancels the jobs of a unique key, unless it already has this version or a higher one. With a version other than
+    /// 0, the request is retried after a lost response.
+    /// </summary>
     /// <param name="uniqueKey">The unique key, 1 to 128 characters.</param>
     /// <param name="version">See <see cref="UniqueKey.Version"/>.</param>
     /// <param name="cancellationToken">Cancels the request. The jobs may still be cancelled.</param>
@@ -91,8 +96,10 @@ public sealed partial class SchedClient
     private async Task<CancelByUniqueKeyResult> CancelKeyAsync(
         V1.UniqueKeyCancellation cancellation, CancellationToken cancellationToken)
     {
+        // A request is retried only if all its cancellations have a version, so the two kinds do not share requests.
+        var kind = (Namespace, nameof(CancelByUniqueKeyAsync), HasVersion: cancellation.Version != 0);
         var result = await _core.Changes.CallAsync<V1.UniqueKeyCancellation, CancelledKey>(
-            (Namespace, nameof(CancelByUniqueKeyAsync)), cancellation, CancelKeysAsync, cancellationToken);
+            kind, cancellation, CancelKeysAsync, cancellationToken);
         return Messages.ToCancel(result.Response!);
     }
 

@@ -313,10 +313,16 @@ export class Sched {
     }
   }
 
-  /** Cancels the waiting job and the running job of a unique key, if there are any, and returns their IDs. */
+  /**
+   * Cancels the waiting job and the running job of a unique key, if there are any, and returns their IDs. It is not
+   * retried after a lost response, because a retry would also cancel a job that was submitted in the meantime.
+   */
   async cancelByUniqueKey(uniqueKey: string): Promise<string[]> {
-    const { jobs } = await this.#transport.request<{ jobs: WireSubmitted[] }>("DELETE", uniqueKeyPath(uniqueKey));
-    return jobs.map((job) => job.id);
+    // Proxies repeat a DELETE after a lost response, but not a POST.
+    type Cancelled = { results: [{ cancelled: { jobs?: WireSubmitted[] } }] };
+    const body = { cancellations: [{ unique_key: nonEmptyText(uniqueKey, "The unique key") }] };
+    const { results } = await this.#transport.request<Cancelled>("POST", "/v1/unique-keys:cancel", { body });
+    return (results[0].cancelled.jobs ?? []).map((job) => job.id);
   }
 
   /** Opens a batch, whose name has 1 to 100 characters. Opening it again with the same follow-ups is idempotent. */

@@ -16,9 +16,11 @@ export const MIN_SESSION_TTL_MS = 10_000;
 
 // biome-ignore format: Generated.
 export const NON_IDEMPOTENT_ROUTES = [
+  "DELETE /v1/unique-keys/[^/]+",
   "POST /v1/jobs:requeue",
   "POST /v1/jobs:reschedule",
   "POST /v1/queues/[^/]+:poll",
+  "POST /v1/unique-keys:cancel",
 ];
 
 // biome-ignore format: Generated.

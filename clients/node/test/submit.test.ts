@@ -301,6 +301,24 @@ it("reschedule is not repeated after a lost response", async (t) => {
   assert.equal(requests, 1);
 });
 
+it("a cancel by unique key whose response is lost does not cancel the key's next job", async (t) => {
+  const methods: unknown[] = [];
+  const url = await proxy(t, async ({ request, path, response, upstream, pass }) => {
+    const isCancel = path.startsWith("/v1/unique-keys") && request.method !== "GET";
+    if (!isCancel || methods.push(request.method) > 1) return pass();
+    await json(await upstream());
+    await sched.submit("t", undefined, { id: "next", uniqueKey: "k", delay: "1h" });
+    return response.destroy();
+  });
+  const { sched } = await connect({ endpoints: [url] });
+  const first = await sched.submit("t", undefined, { uniqueKey: "k", delay: "1h" });
+
+  await assert.rejects(sched.cancelByUniqueKey("k"), { code: 14 });
+
+  assert.deepEqual([(await first.get()).state, (await sched.get("next")).state], ["CANCELLED", "SCHEDULED"]);
+  assert.deepEqual(methods, ["POST"]);
+});
+
 it("a job is found by its unique key until it finishes", async () => {
   const { sched } = await connect();
   const handle = await sched.job<number>("t").setByUniqueKey("user/1", 1, { delay: "1h" });

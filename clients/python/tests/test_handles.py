@@ -124,6 +124,19 @@ async def test_a_reschedule_whose_response_is_lost_is_not_repeated(proxy: Proxy)
     assert len(proxy.requests) == 2
 
 
+async def test_a_cancel_by_unique_key_whose_response_is_lost_is_not_repeated(proxy: Proxy, name: str) -> None:
+    sched = AsyncSched(proxy.url)
+    handle = await sched.submit("t", unique_key=name, delay="1h")
+    proxy.once("lose response", lambda _: True)
+
+    with pytest.raises(SchedError) as raised:
+        await sched.cancel_by_unique_key(name)
+
+    assert raised.value.code == 14
+    assert [request.path for request in proxy.requests[1:]] == ["/v1/unique-keys:cancel"]
+    assert (await handle.get()).state is JobState.CANCELLED
+
+
 async def test_set_replaces_the_waiting_job_and_the_key_is_reusable(sched: AsyncSched, name: str) -> None:
     @sched.job(delay="1h")
     def remind(key: str) -> None:

@@ -27,7 +27,7 @@ internal static class IdempotencyKey
             throw ApiErrors.InvalidField(Header, "it is empty or repeated. Send exactly one key.").ToException();
         }
 
-        if (RpcOptions.Find(RpcOptions.PathOf(route.RpcMethod)) is { IsIdempotent: false })
+        if (RpcOptions.Find(RpcOptions.PathOf(route.RpcMethod))?.IsSafeToRepeat(request) == false)
         {
             throw ApiErrors.InvalidField(
                 Header, $"{route.RpcMethod.Name} cannot recognize a retry. Remove the header.").ToException();

@@ -84,6 +84,7 @@ public interface IJobWriter
 
     /// <summary>
     /// Cancels the jobs of a unique key, if it has any. A running handler is asked to stop, and is not retried.
+    /// Without the outbox, a lost response causes a <see cref="SchedException"/>, and the jobs may have been cancelled.
     /// </summary>
     /// <param name="uniqueKey">The unique key.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>

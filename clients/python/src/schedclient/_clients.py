@@ -251,7 +251,10 @@ class Sched(_Client):
         return _io.block_on(self._core.find_by_unique_key(unique_key))
 
     def cancel_by_unique_key(self, unique_key: str) -> list[str]:
-        """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job."""
+        """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job.
+
+        It is not retried after a lost response, because a retry would also cancel a job submitted in the meantime.
+        """
         return _io.block_on(self._core.cancel_by_unique_key(unique_key))
 
     def get(self, id: JobRef) -> JobInfo:
@@ -365,7 +368,10 @@ class AsyncSched(_Client):
         return await _io.run(self._core.find_by_unique_key(unique_key))
 
     async def cancel_by_unique_key(self, unique_key: str) -> list[str]:
-        """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job."""
+        """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job.
+
+        It is not retried after a lost response, because a retry would also cancel a job submitted in the meantime.
+        """
         return await _io.run(self._core.cancel_by_unique_key(unique_key))
 
     async def get(self, id: JobRef) -> JobInfo:

@@ -15,9 +15,11 @@ MAX_SESSION_TTL_MS = 43_200_000
 MIN_SESSION_TTL_MS = 10_000
 
 NON_IDEMPOTENT_ROUTES = (
+    "DELETE /v1/unique-keys/[^/]+",
     "POST /v1/jobs:requeue",
     "POST /v1/jobs:reschedule",
     "POST /v1/queues/[^/]+:poll",
+    "POST /v1/unique-keys:cancel",
 )
 
 NOT_APPLIED_REASONS = (

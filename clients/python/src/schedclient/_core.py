@@ -160,8 +160,10 @@ class Core:
             raise
 
     async def cancel_by_unique_key(self, unique_key: str) -> list[str]:
-        response = await self.transport.call("DELETE", f"/v1/unique-keys/{segment(unique_key)}")
-        return [job["id"] for job in response.get("jobs", ())]
+        # aiohttp and proxies repeat a DELETE after a lost response, but not a POST.
+        body = {"cancellations": [{"unique_key": check_text("unique_key", unique_key)}]}
+        response = await self.transport.call("POST", "/v1/unique-keys:cancel", body)
+        return [job["id"] for job in response["results"][0]["cancelled"].get("jobs", ())]
 
     async def wait(self, path: str, parse: Callable[[Json], Info], timeout: Duration | None) -> Info:
         """Long-polls a job or batch until it has finished. Only the timeout limits retries."""

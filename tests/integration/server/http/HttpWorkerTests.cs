@@ -185,8 +185,23 @@ public sealed class HttpWorkerTests(OneNode node) : IDisposable
         Assert.True((bool)derived["duplicate"]!);
     }
 
+    [Fact]
+    public async Task An_idempotency_key_is_accepted_for_a_cancel_by_unique_key_with_a_version()
+    {
+        const string Body = """{"cancellations": [{"unique_key": "versioned", "version": 1}]}""";
+
+        var (status, _) = await _http.PostAsync("/v1/unique-keys:cancel", Body, ("Idempotency-Key", "key"));
+
+        Assert.Equal(HttpStatusCode.OK, status);
+    }
+
     [Theory]
     [InlineData("/v1/jobs:requeue", """{"ids": ["no-such-job"]}""", "key")]
+    [InlineData("/v1/unique-keys:cancel", """{"cancellations": [{"unique_key": "a"}]}""", "key")]
+    [InlineData(
+        "/v1/unique-keys:cancel",
+        """{"cancellations": [{"unique_key": "a", "version": 1}, {"unique_key": "b"}]}""",
+        "key")]
     [InlineData("/v1/jobs", """{"type": "t", "queue": "keyed"}""", "\"\"")]
     public async Task An_idempotency_key_that_cannot_be_honored_is_rejected(string path, string body, string key)
     {

@@ -125,6 +125,35 @@ public sealed class CoalescedChangeTests : IDisposable
         Assert.False(_cluster.HasCall);
     }
 
+    [Theory]
+    [InlineData(1, "CancelByUniqueKey")]
+    [InlineData(2, "CancelByUniqueKeys")]
+    public void Only_cancels_by_unique_key_with_a_version_are_repeated_after_a_lost_response(int count, string method)
+    {
+        string[] keys = [.. Enumerable.Range(0, count).Select(static i => $"key-{i}")];
+        var unversioned = Array.ConvertAll(keys, key => _client.CancelByUniqueKeyAsync(key, Never));
+        var versioned = Array.ConvertAll(keys, key => _client.CancelByUniqueKeyAsync(key, version: 7, Never));
+
+        foreach (var call in new[] { _cluster.NextCall(), _cluster.NextCall() })
+        {
+            Assert.Equal(method, call.Method);
+            call.Answer.SetException(FakeCluster.Error(StatusCode.Unavailable, ErrorReasons.CommitUnknown));
+        }
+
+        _pump.RunAll();
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        var retry = _cluster.NextCall();
+        Assert.False(_cluster.HasCall);
+        var superseded = new V1.UniqueKeyCancellationResult { Cancelled = new() { Superseded = true } };
+        retry.Answer.SetResult(count == 1
+            ? superseded.Cancelled
+            : new V1.CancelByUniqueKeysResponse { Results = { superseded, superseded } });
+
+        Assert.All(versioned, each => Assert.True(_pump.Run(each).Superseded));
+        Assert.All(unversioned, each =>
+            Assert.Equal(ErrorReasons.CommitUnknown, Assert.Throws<SchedException>(() => _pump.Run(each)).Reason));
+    }
+
     [Fact]
     public void An_older_cluster_gets_each_call_in_its_own_request()
     {

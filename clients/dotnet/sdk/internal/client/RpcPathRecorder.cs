@@ -7,9 +7,13 @@ namespace Sched.Sdk.Internal;
 internal sealed class RpcPathRecorder : Interceptor
 {
     private bool _isDryRun;
+    private object? _request;
 
     /// <summary>The RPC's path; empty before the first call.</summary>
     public string Path { get; private set; } = "";
+
+    /// <summary>Whether the last request may be retried after a lost response.</summary>
+    public bool IsSafeToRepeat => _request is null || V1.RpcOptions.Find(Path)?.IsSafeToRepeat(_request) != false;
 
     /// <summary>Returns the path of the RPC that <paramref name="start"/> calls, without sending a request.</summary>
     public static string FindPath<TResponse>(
@@ -25,7 +29,7 @@ internal sealed class RpcPathRecorder : Interceptor
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
-        Path = context.Method.FullName;
+        (Path, _request) = (context.Method.FullName, request);
         if (!_isDryRun)
         {
             return continuation(request, context);

@@ -6,8 +6,8 @@ using Grpc.Core.Interceptors;
 namespace Sched.Sdk.Internal;
 
 /// <summary>
-/// Retries a request across endpoints, with backoff, until it succeeds or the total timeout elapses. An RPC that the
-/// proto files do not declare idempotent is retried only if the failed attempt is known to have had no effect.
+/// Retries a request across endpoints, with backoff, until it succeeds or the total timeout elapses. A request that is
+/// not safe to repeat is retried only if the failed attempt is known to have had no effect.
 /// </summary>
 internal sealed class UnaryCaller(Connections connections, SchedClientOptions options, Func<ulong> random)
 {
@@ -117,7 +117,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                     ChooseNext(endpoint, error);
                 }
 
-                if (V1.RpcOptions.Find(rpc.Path) is { IsIdempotent: false } && !Errors.IsCertainlyNotDone(error))
+                if (!rpc.IsSafeToRepeat && !Errors.IsCertainlyNotDone(error))
                 {
                     throw new SchedException(
                         error.Code,
