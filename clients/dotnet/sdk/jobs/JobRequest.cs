@@ -140,8 +140,8 @@ public sealed record JobRequest
     }
 
     /// <summary>
-    /// How long after its due time the job may start, 1 ms to 1 year. If it has not started by then, it becomes
-    /// <see cref="JobState.Expired"/>. Default: no limit.
+    /// How long after its due time the job may start, 1 ms to 1 year. If no worker has received it by then, it
+    /// becomes <see cref="JobState.Expired"/>. Default: no limit.
     /// </summary>
     public TimeSpan? StartDeadline
     {

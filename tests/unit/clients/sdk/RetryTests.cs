@@ -156,6 +156,18 @@ public sealed class RetryTests
     }
 
     [Fact]
+    public void A_requeue_whose_last_attempt_times_out_does_not_report_an_earlier_rejection()
+    {
+        using var client = NewClient(timeout: TimeSpan.FromSeconds(2));
+        var requeued = client.RequeueManyAsync(["a"], cancellationToken: Cancelled);
+        _cluster.NextCall().Answer.SetException(FakeCluster.Error(StatusCode.Unavailable, ErrorReasons.NoLeader));
+        AdvanceUntil(() => requeued.IsCompleted);
+
+        var error = Assert.Throws<SchedException>(() => _pump.Run(requeued));
+        Assert.Equal((ErrorCode.Unavailable, ""), (error.Code, error.Reason));
+    }
+
+    [Fact]
     public void The_client_follows_a_hint_to_a_leader_missing_in_its_endpoints()
     {
         _cluster.Serve = call => call.Endpoint == "http://three:3"

@@ -105,7 +105,9 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                 + deadline.ExtraTime;
             try
             {
-                return await AttemptAsync(endpoint, headers, Start, timeout, failure, cancellationToken);
+                // An earlier error must not hide that a request which is not safe to repeat may have been applied.
+                var before = rpc.IsSafeToRepeat ? failure : null;
+                return await AttemptAsync(endpoint, headers, Start, timeout, before, cancellationToken);
             }
             catch (SchedException error) when (error.IsTransient)
             {
