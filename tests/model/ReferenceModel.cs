@@ -225,7 +225,7 @@ public sealed class ReferenceModel
                 _sessions.Check(expire, result, effects, facts);
                 break;
             case GrantLeases grant:
-                _grants.Check(grant, result, effects, facts.FindState);
+                _grants.Check(grant, result, effects);
                 break;
             case SetMaintenancePause set:
                 _grants.Check(set, result);

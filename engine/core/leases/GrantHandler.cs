@@ -12,10 +12,12 @@ internal sealed class GrantHandler(
     private const int MinWorkUnitsToExpire = Limits.MaxWorkUnitsPerEntry * 3 / 4;
 
     private readonly List<LeasedRun> _grantedRuns = [];
+    private readonly List<ItemResult> _expiredRuns = [];
 
     // Whether this command's worker may receive runs that have saved state.
     private bool _readsSavedState;
 
+    /// <summary>Returns the number of leased runs, and an item for each overdue run that it expired instead.</summary>
     public Result GrantToSession(GrantLeases grant)
     {
         if (!leases.TryFindSession(grant.Session, out var session) || session.IsExpiring)
@@ -31,6 +33,7 @@ internal sealed class GrantHandler(
 
         var credit = new RemainingCredit(grant, session);
         _readsSavedState = grant.ReadsSavedState;
+        _expiredRuns.Clear();
         session.IsPrefetchSuspended = false;
         long granted = 0;
         long previousCount;
@@ -41,7 +44,7 @@ internal sealed class GrantHandler(
         }
         while (granted > previousCount);
 
-        return Result.FromCode(ResultCode.Done, granted);
+        return Result.FromCode(ResultCode.Done, granted) with { Items = _expiredRuns.ToArray() };
     }
 
     public ResultCode SetPause(SetMaintenancePause set)
@@ -126,6 +129,7 @@ internal sealed class GrantHandler(
                 }
 
                 transitions.FinishRun(runs.FindOrAddRow(in ticket), RunState.Expired, default);
+                _expiredRuns.Add(new ItemResult(ResultCode.Done, ticket.Seq, RunState.Expired));
                 continue;
             }
 

@@ -91,7 +91,7 @@ internal static class RequestMemoryEstimate
 
             var (number, type) = (WireFormat.GetTagFieldNumber(tag), WireFormat.GetTagWireType(tag));
             var field = number < shape.Fields.Length ? shape.Fields[number] : null;
-            if (field?.Message is { } inner && type == field.Type && depth < MaxParserDepth)
+            if (field is { Message: { } inner } && type == field.Type && depth < MaxParserDepth)
             {
                 if (!TryAddMessage(ref reader, reader.Consumed + length, inner, depth + 1, ref bytes))
                 {
@@ -103,7 +103,7 @@ internal static class RequestMemoryEstimate
 
             bytes += field switch
             {
-                _ when type == field?.Type => BytesPerValue,
+                not null when type == field.Type => BytesPerValue,
                 { IsRepeated: true } when type == WireFormat.WireType.LengthDelimited =>
                     BytesPerValue + (BytesPerPackedItem * length),
                 _ => BytesPerObject,

@@ -11,7 +11,7 @@ internal sealed class GrantRules(ModelState state)
 
     private bool EnforcesStartDeadlines => state.FeatureLevel >= FeatureLevels.Version1;
 
-    public void Check(GrantLeases grant, Result result, EffectsReader effects, Func<long, RunState> findState)
+    public void Check(GrantLeases grant, Result result, EffectsReader effects)
     {
         if (!state.Sessions.TryGetValue(grant.Session, out var session))
         {
@@ -35,7 +35,7 @@ internal sealed class GrantRules(ModelState state)
 
         session.ReadsSavedState = grant is GrantResumableLeases;
         var credit = new Credit(grant, session, EnforcesStartDeadlines);
-        ExpireLateStarts(session, findState);
+        Array.ForEach(result.Items, item => Expire(item, session));
         for (var granted = 0L; granted < result.ReturnValue;)
         {
             granted += Check(effects.NextBlock(), session, credit);
@@ -54,16 +54,16 @@ internal sealed class GrantRules(ModelState state)
         }
     }
 
-    // A grant may expire the overdue runs that it meets. One that it leases instead is found in its block.
-    private void ExpireLateStarts(ModelSession session, Func<long, RunState> findState)
+    // A grant may expire the overdue runs of its session's queues.
+    private void Expire(ItemResult item, ModelSession session)
     {
-        foreach (var run in state.Hurried.Where(run => session.Queues.Contains(run.Queue)).ToList())
+        var run = state.Runs[item.RunSeq];
+        if (!EnforcesStartDeadlines || !session.Queues.Contains(run.Queue) || !run.IsTooLateToStart(state.ClockMs))
         {
-            if (EnforcesStartDeadlines && findState(run.Seq) == RunState.None)
-            {
-                state.ExpireIfTooLate(run);
-            }
+            throw new ModelMismatchException($"{run} was expired by a grant at {state.ClockMs}.");
         }
+
+        state.Finish(run, RunState.Expired);
     }
 
     private int Check(LeaseBlock block, ModelSession session, Credit credit)
