@@ -126,7 +126,8 @@ public sealed class RequestMemoryEstimateTests
         var number = field?.FieldNumber ?? random.Next(1, 100);
         var wireType = random.Next(3) > 0 ? WireType.LengthDelimited : (WireType)random.Next(6);
         var tag = Varint(Distort(random, MakeTag(number, wireType)));
-        var contents = CreateFields(random, field?.FieldType == FieldType.Message ? field.MessageType : null, depth + 1);
+        var inner = field?.FieldType == FieldType.Message ? field.MessageType : null;
+        var contents = CreateFields(random, inner, depth + 1);
         return wireType switch
         {
             WireType.LengthDelimited => [.. tag, .. Varint(Distort(random, contents.Length)), .. contents],
@@ -145,7 +146,8 @@ public sealed class RequestMemoryEstimateTests
         _ => number,
     };
 
-    private static byte[] Repeat(byte[] bytes) => [.. Enumerable.Repeat(bytes, Repeats).SelectMany(static each => each)];
+    private static byte[] Repeat(byte[] bytes) =>
+        [.. Enumerable.Repeat(bytes, Repeats).SelectMany(static each => each)];
 
     private static byte[] Varint(long number) =>
         (ulong)number < 0x80 ? [(byte)number] : [(byte)(number | 0x80), .. Varint(number >>> 7)];
