@@ -93,9 +93,9 @@ internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
             new CallOptions(CallerHeaders.CreateForwardingHeaders(context), cancellationToken: ended.Token));
         _streamCancellations.Add(ended);
         route.BeginForward();
+        var forwarding = ForwardRequestsAsync(requests, call, context.CancellationToken);
         try
         {
-            _ = ForwardRequestsAsync(requests, call, context.CancellationToken);
             while (await call.ResponseStream.MoveNext(CancellationToken.None))
             {
                 var message = call.ResponseStream.Current;
@@ -112,7 +112,8 @@ internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
         catch (Exception e) when (e is RpcException or OperationCanceledException or ObjectDisposedException)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
-            throw (e is RpcException failed ? LeaderRouter.CopyLeaderError(failed) : null)
+            throw (forwarding.IsCompletedSuccessfully ? await forwarding : null)
+                ?? (e is RpcException failed ? LeaderRouter.CopyLeaderError(failed) : null)
                 ?? (_isStopping ? ApiErrors.NodeStopping() : route.CreateNotLeaderError()).ToException();
         }
         finally
@@ -122,7 +123,8 @@ internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
         }
     }
 
-    private static async Task ForwardRequestsAsync(
+    // Returns the error with which this node has rejected a message of the worker, if any.
+    private static async Task<RpcException?> ForwardRequestsAsync(
         IAsyncStreamReader<WorkerMessage> requests, AsyncDuplexStreamingCall<WorkerMessage, byte[]> call,
         CancellationToken token)
     {
@@ -147,7 +149,10 @@ internal sealed class WorkerRelay(LeaderRouter route, TimeProvider time)
             if (isReading)
             {
                 call.Dispose();
+                return e as RpcException;
             }
         }
+
+        return null;
     }
 }
