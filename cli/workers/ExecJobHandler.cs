@@ -51,14 +51,7 @@ internal sealed class ExecJobHandler(
 
         var input = own.Command == command ? job.Payload : Encoding.UTF8.GetBytes(own.Input);
         var exitCode = await RunAsync(process, input, end.Token);
-        var output = ResultDirectory.Take(resultFile, out var size);
-        if (size > JobResult.MaxResultBytes)
-        {
-            rules.Report(
-                $"Job '{job.Id}': the result is {size} bytes and was truncated to {JobResult.MaxResultBytes}. Store "
-                + "large results elsewhere and return a reference.");
-        }
-
+        var output = TakeResult(job, resultFile);
         if (exitCode == 0)
         {
             return JobResult.Success(output ?? (rules.KeepsOutput ? GetOutputAsResult(process, job) : []));
@@ -85,6 +78,28 @@ internal sealed class ExecJobHandler(
     };
 
     public void Dispose() => _results.Dispose();
+
+    // The command has already run, so a result that cannot be read must not fail the attempt and run it again.
+    private byte[]? TakeResult(JobContext job, string file)
+    {
+        try
+        {
+            var result = ResultDirectory.Take(file, out var size);
+            if (size > JobResult.MaxResultBytes)
+            {
+                rules.Report(
+                    $"Job '{job.Id}': the result is {size} bytes and was truncated to {JobResult.MaxResultBytes}. "
+                    + "Store large results elsewhere and return a reference.");
+            }
+
+            return result;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            rules.Report($"Job '{job.Id}': the result is missing, because its file cannot be read. {error.Message}");
+            return null;
+        }
+    }
 
     // Builds a failed job's error text from the command's output. The most relevant error line goes first, because job
     // lists show only the first line.

@@ -47,11 +47,26 @@ internal sealed class ResultDirectory : IDisposable
         }
         finally
         {
-            File.Delete(file);
+            TryDelete(() => File.Delete(file));
         }
     }
 
-    public void Dispose() => Directory.Delete(_path, recursive: true);
+    /// <summary>
+    /// Deletes files if that is possible. A command can remove or replace them, which must not change its outcome.
+    /// </summary>
+    public static void TryDelete(Action delete)
+    {
+        try
+        {
+            delete();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // What remains is in a temporary directory.
+        }
+    }
+
+    public void Dispose() => TryDelete(() => Directory.Delete(_path, recursive: true));
 
     private static string Create()
     {

@@ -37,7 +37,7 @@ internal sealed class StateChannel : IAsyncDisposable
         await _closing.CancelAsync();
         await _serving;
         _closing.Dispose();
-        File.Delete(StateFile);
+        ResultDirectory.TryDelete(() => File.Delete(StateFile));
     }
 
     private void WriteStateFile()

@@ -132,6 +132,20 @@ public sealed class WorkerRunTests : IDisposable
         MessageAssert.Mentions(Assert.Single(said), "'job'|48894");
     }
 
+    [Theory]
+    [InlineData("rm -r $(dirname $SCHED_RESULT_FILE)", 0)]
+    [InlineData("rm $SCHED_STATE_FILE; mkdir $SCHED_STATE_FILE $SCHED_RESULT_FILE", 0)]
+    [InlineData("ln -s missing $SCHED_RESULT_FILE", 1)]
+    public async Task A_command_that_removes_or_replaces_its_files_still_succeeds(string script, int warnings)
+    {
+        List<string> said = [];
+        _rules = new CommandOptions { Report = said.Add };
+
+        var result = await RunAsync(script);
+
+        Assert.Equal((JobResultKind.Success, 0, warnings), (result.Kind, result.Output.Length, said.Count));
+    }
+
     [Fact]
     public async Task A_child_process_left_behind_does_not_delay_the_result()
     {
