@@ -97,6 +97,36 @@ public sealed partial class WorkerTests
         Kill(worker);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(0)]
+    public void A_job_is_returned_if_a_revoked_handler_still_occupies_its_slot(int? prefetch)
+    {
+        var gate = new TaskCompletionSource();
+        var worker = Run(
+            async (_, _) =>
+            {
+                await gate.Task;
+                return JobResult.Success();
+            },
+            options => options with { Slots = 1, Prefetch = prefetch });
+        var stream = _cluster.NextStream();
+        stream.Welcome();
+        stream.Send(Leases(1, 1));
+        stream.Next(Kind.Started);
+        stream.Send(Notice(1, LeaseNoticeKind.Revoked));
+        stream.Send(Leases(2, 1));
+        _pump.RunAll();
+
+        _time.Advance(TimeSpan.FromMilliseconds(250));
+
+        var release = stream.Next(Kind.Release).Release;
+        var item = release.Items.Single();
+        Assert.Equal((2, false, true), (item.FencingToken, item.Started, release.Prefetched));
+        gate.SetResult();
+        Kill(worker);
+    }
+
     [Fact]
     public void A_recall_returns_waiting_jobs_of_the_named_queues()
     {

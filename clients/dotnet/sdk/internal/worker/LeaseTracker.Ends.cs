@@ -143,8 +143,8 @@ internal sealed partial class LeaseTracker
     }
 
     // The time at which the oldest prefetched job will have waited too long for a slot. Null if every waiting job has a
-    // free slot, or if the prefetch size is fixed.
-    private TimeSpan? StallAt => _window.IsAdaptive && _busy + _waiting.Count > options.Slots
+    // free slot, or if the worker is set to keep prefetched jobs.
+    private TimeSpan? StallAt => _window.ReleasesStalledJobs && _busy + _waiting.Count > options.Slots
         && _waiting.TryPeek(out var oldest)
             ? oldest.Since + PrefetchWindow.StallTimeout
             : null;

@@ -22,7 +22,11 @@ internal sealed class PrefetchWindow(JobWorkerOptions options)
     private readonly int _maxSize = Math.Min(MaxSize, JobWorker.MaxLeasesPerSession - options.Slots);
     private double? _meanTicks;
 
-    public bool IsAdaptive => options.Prefetch is null;
+    /// <summary>
+    /// Whether a job is released after <see cref="StallTimeout"/>. Even a worker that prefetches nothing can receive a
+    /// job that must wait: the server counts a slot as free when its lease ends, which may be before its handler does.
+    /// </summary>
+    public bool ReleasesStalledJobs => options.Prefetch is null or 0;
 
     /// <summary>
     /// The number of jobs to prefetch. In adaptive mode it starts at 0 and grows as handlers finish quickly.
@@ -38,7 +42,7 @@ internal sealed class PrefetchWindow(JobWorkerOptions options)
     /// <summary>Records how long a job occupied its slot.</summary>
     public void Record(TimeSpan duration)
     {
-        if (!IsAdaptive)
+        if (options.Prefetch is not null)
         {
             return;
         }
