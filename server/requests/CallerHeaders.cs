@@ -68,6 +68,9 @@ internal static class CallerHeaders
     public static long GetRequestNumber(ServerCallContext context) =>
         ParseNumberHeader(context, RequestNumberHeader) ?? 0;
 
+    /// <inheritdoc cref="GetRequestNumber(ServerCallContext)"/>
+    public static long GetRequestNumber(HttpRequest http) => ParseNumber(http.Headers[RequestNumberHeader]) ?? 0;
+
     /// <summary>The API token ID of a forwarded request.</summary>
     public static long? GetForwardedTokenId(ServerCallContext context) => ParseNumberHeader(context, TokenIdHeader);
 
@@ -117,10 +120,11 @@ internal static class CallerHeaders
     public static bool IsForwarded(ServerCallContext context) =>
         RequestClass.IsFromPeer(context) && context.RequestHeaders.GetValue(ForwardedCallerHeader) is not null;
 
-    private static long? ParseNumberHeader(ServerCallContext context, string header) => long.TryParse(
-        context.RequestHeaders.GetValue(header), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        ? number
-        : null;
+    private static long? ParseNumberHeader(ServerCallContext context, string header) =>
+        ParseNumber(context.RequestHeaders.GetValue(header));
+
+    private static long? ParseNumber(string? text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 
     // Decodes a client name, in which the SDK percent-encodes non-ASCII characters.
     private static string DecodeClientName(string name)

@@ -124,6 +124,25 @@ async def test_a_reschedule_whose_response_is_lost_is_not_repeated(proxy: Proxy)
     assert len(proxy.requests) == 2
 
 
+async def test_a_raw_delete_of_a_unique_key_whose_response_is_lost_is_not_repeated(proxy: Proxy, name: str) -> None:
+    sched = AsyncSched(proxy.url)
+    await sched.submit("t", unique_key=name, delay="1h")
+    proxy.once("lose response", lambda _: True)
+
+    with pytest.raises(SchedError):
+        await sched.call("DELETE", f"/v1/unique-keys/{name}")
+
+    assert [request.path for request in proxy.requests[1:]] == [f"/v1/unique-keys/{name}"]
+
+
+async def test_a_raw_submission_without_an_id_creates_one_job_after_a_lost_response(proxy: Proxy, name: str) -> None:
+    proxy.once("lose response", lambda _: True)
+
+    response = await AsyncSched(proxy.url).call("POST", "/v1/jobs", {"type": "t", "queue": name})
+
+    assert response["duplicate"]
+
+
 async def test_a_cancel_by_unique_key_whose_response_is_lost_is_not_repeated(proxy: Proxy, name: str) -> None:
     sched = AsyncSched(proxy.url)
     handle = await sched.submit("t", unique_key=name, delay="1h")

@@ -18,6 +18,13 @@ internal static class IdempotencyKey
         var values = http.Headers[Header];
         if (values.Count == 0)
         {
+            // The client libraries retry every submission, even one that an application has written by hand.
+            if (request is SubmitJobRequest or SubmitJobsRequest or SetJobByUniqueKeyRequest
+                && CallerHeaders.GetRequestNumber(http) is > 0 and var number)
+            {
+                DeriveIds(route, request, $"request-{number}");
+            }
+
             return;
         }
 
@@ -33,6 +40,11 @@ internal static class IdempotencyKey
                 Header, $"{route.RpcMethod.Name} cannot recognize a retry. Remove the header.").ToException();
         }
 
+        DeriveIds(route, request, key);
+    }
+
+    private static void DeriveIds(HttpRoute route, IMessage request, string key)
+    {
         if (request is SubmitJobsRequest many)
         {
             foreach (var (position, job) in many.Jobs.Index())

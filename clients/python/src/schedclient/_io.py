@@ -69,6 +69,9 @@ class IoThread:
                 timeout=aiohttp.ClientTimeout(total=None),
                 read_bufsize=_READ_BUFFER_BYTES,
             )
+
+            # aiohttp would resend a DELETE or PUT after a lost response, and has no public option against that.
+            self._session._retry_connection = False
         return self._session
 
     def launch(self) -> None:
