@@ -25,6 +25,9 @@ namespace Sched.Server;
 /// <summary>Sets up a node's services and its client and peer listeners.</summary>
 internal static class NodeWebHost
 {
+    // What a connection buffers before its requests are parsed and charged. Thousands of connections can fill it.
+    private const int SocketReadBufferBytes = 64 * 1024;
+
     private static readonly TimeSpan KeepAlivePingDelay = TimeSpan.FromSeconds(10);
 
     // Well-behaved clients send request headers within milliseconds.
@@ -112,6 +115,7 @@ internal static class NodeWebHost
                 at is UnixDomainSocketEndPoint ? socket!
                 : plain is not null && at.Equals(node.Settings.HttpEndPoint) ? plain
                 : SocketTransportOptions.CreateDefaultBoundListenSocket(at))
+            .UseSockets(static sockets => sockets.MaxReadBufferSize = SocketReadBufferBytes)
             .ConfigureKestrel(kestrel => ConfigureKestrel(
                 kestrel, node, certificate, peerTls, hasPlain: plain is not null, hasSocket: socket is not null));
     }

@@ -38,6 +38,11 @@ internal static class BlockRequestConverter
             bytes + block.Keys.Sum(Encoding.UTF8.GetByteCount) + ((long)common.CalculateSize() * block.Lengths.Count));
     }
 
+    /// <summary>The number of list and map items that <see cref="SplitIntoJobs"/> copies into each job.</summary>
+    public static int CountCopiedItems(V1.JobBlock block) =>
+        block.Common.Headers.Count + block.Common.Labels.Count + (block.Common.Retry?.Delays.Count ?? 0)
+        + (block.Common.After is { } after ? after.Jobs.Count + after.Batches.Count : 0);
+
     /// <summary>Expands a validated block into individual jobs.</summary>
     public static IEnumerable<V1.JobSpec> SplitIntoJobs(V1.JobBlock block)
     {

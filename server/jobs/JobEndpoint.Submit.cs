@@ -14,6 +14,9 @@ namespace Sched.Server.Jobs;
 /// </summary>
 internal sealed partial class JobEndpoint
 {
+    // More list items than a valid job has. Such a block fails as a whole, instead of being expanded to fail each job.
+    private const int MaxCopiedItems = 256;
+
     private static readonly string[] SingleJobField = ["job"];
 
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
@@ -38,6 +41,8 @@ internal sealed partial class JobEndpoint
         var (ns, token) = (RequestDefaults.NamespaceOrDefault(request.Namespace), context.CancellationToken);
         RequestDefaults.ValidateSubmitSize(request.CalculateSize());
         var (caller, epoch) = (Caller.FromContext(context), await node.GetEpochUnixMsAsync(token));
+        var jobs = request.Jobs;
+        using var expansion = new MemoryReservation();
         if (request.Block is { } block)
         {
             BlockRequestConverter.ThrowIfInvalid(block);
@@ -49,11 +54,15 @@ internal sealed partial class JobEndpoint
                 return response;
             }
 
-            request.Jobs.Add(BlockRequestConverter.SplitIntoJobs(block));
+            // The request itself stays small, because it is kept until the client has read the response.
+            var items = BlockRequestConverter.CountCopiedItems(block);
+            ThrowIf(items > MaxCopiedItems ? common[0].Error : null);
+            node.ExpansionLimiter.Reserve(expansion, ns, block.Lengths.Count, items, block.Common.CalculateSize());
+            jobs = [.. BlockRequestConverter.SplitIntoJobs(block)];
         }
 
-        RequestDefaults.ValidateItemCount("jobs", request.Jobs.Count);
-        var submission = new Submission(node, ns, caller, epoch, request.Jobs);
+        RequestDefaults.ValidateItemCount("jobs", jobs.Count);
+        var submission = new Submission(node, ns, caller, epoch, jobs);
         await CheckAsync(submission, Submission.ListFields, token);
         await SubmitAsync(submission, token);
         return submission.ToResponse();

@@ -91,6 +91,8 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
 
     public ResumeLimiter ResumeLimiter => field ??= new ResumeLimiter(Host, MemoryBudget);
 
+    public ExpansionLimiter ExpansionLimiter => field ??= new ExpansionLimiter(MemoryBudget);
+
     /// <summary>Jobs that workers keep releasing or snoozing.</summary>
     public ReleasedJobTracker ReleasedJobs => field ??= new ReleasedJobTracker(Host, Time);
 

@@ -162,7 +162,7 @@ internal sealed class GuardedResponseWriter(
 
         using var reservation = new MemoryReservation();
         var principal = context.Features.Get<Principal>();
-        var fits = memory.TryReserveForResponse(context, reservation, principal, responseBytes + EstimateBodyBytes());
+        var fits = memory.TryReserveForWait(context, reservation, principal, responseBytes + EstimateBodyBytes());
         var excess = fits || principal is not null ? 0 : 1;
         if (connection.AddOverQuotaResponses(excess) > MaxUnauthenticatedOverQuotaResponses)
         {

@@ -14,8 +14,8 @@ namespace Sched.Server.Http;
 /// </summary>
 internal static class JsonMemoryEstimate
 {
-    // Twice as much as for gRPC, because the reader also allocates each message's path and its set of seen fields.
-    private const int BytesPerMessage = 2 * BytesPerObject;
+    // The reader also allocates each message's path and its set of seen fields, but frees them right away.
+    private const int ExtraBytesPerMessage = 128;
 
     public static long EstimateBytes(ReadOnlySequence<byte> body, MessageDescriptor type)
     {
@@ -42,7 +42,7 @@ internal static class JsonMemoryEstimate
     // Adds the value at the reader's position. The type is null unless the value becomes a message, or a list of them.
     private static void AddValueBytes(ref Utf8JsonReader reader, MessageDescriptor? type, ref long bytes)
     {
-        bytes += type is null ? BytesPerValue : type.IsMapEntry ? BytesPerObject : BytesPerMessage;
+        bytes += type is null ? BytesPerValue : GetEmptyBytes(type) + ExtraBytesPerMessage;
         if (reader.TokenType == JsonTokenType.StartArray)
         {
             while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)

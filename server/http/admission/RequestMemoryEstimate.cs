@@ -12,14 +12,14 @@ namespace Sched.Server.Http;
 /// </summary>
 internal static class RequestMemoryEstimate
 {
-    /// <summary>An unknown field, or about the largest message of a request without its contents.</summary>
-    public const int BytesPerObject = 512;
-
     /// <summary>The most that one byte of a request can need.</summary>
     public const int MaxBytesPerByte = BytesPerObject / 2;
 
     /// <summary>A string or a list item, without its contents.</summary>
     public const int BytesPerValue = 32;
+
+    // An unknown field, or about the largest message of a request without its contents.
+    private const int BytesPerObject = 512;
 
     // A list item, in an array that grows by doubling.
     private const int BytesPerPackedItem = 2 * sizeof(long);
@@ -70,6 +70,9 @@ internal static class RequestMemoryEstimate
             ? bytes
             : request.Length * MaxBytesPerByte;
     }
+
+    /// <summary>The size of an empty message of a request, or of a map's entry.</summary>
+    public static int GetEmptyBytes(MessageDescriptor type) => ShapesByMessageType[type].EmptyBytes;
 
     private static MessageDescriptor GetJsonBodyType(MethodDescriptor method) =>
         HttpRoute.AllRoutes.FirstOrDefault(route => route.RpcMethod == method)

@@ -63,12 +63,12 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     /// <summary>The memory that an open request holds, apart from its body and its response.</summary>
     public static long GetOpenRequestBytes(HttpContext context) => MaxSmallRequestBytes + GetExtraHeaderBytes(context);
 
-    /// <summary>Charges a request whose response waits for the client. Returns false if it exceeds the quota.</summary>
+    /// <summary>Charges a request that waits with unread data. Returns false if it exceeds the quota.</summary>
     /// <param name="context">The request.</param>
     /// <param name="held">Receives the reservation.</param>
     /// <param name="principal">The caller; null if the request has not been authenticated.</param>
     /// <param name="bytes">The size of the request's and the response's bodies.</param>
-    public bool TryReserveForResponse(HttpContext context, MemoryReservation held, Principal? principal, long bytes) =>
+    public bool TryReserveForWait(HttpContext context, MemoryReservation held, Principal? principal, long bytes) =>
         held.TryReserve(
             principal is null ? _unauthenticatedQuota : _authenticatedQuota,
             CallerHeaders.GetQuotaKey(context, principal), GetOpenRequestBytes(context) + bytes);
@@ -112,9 +112,27 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     {
         using var held = new MemoryReservation();
         context.Features.Set<IRequestBodyPipeFeature>(new MessageReader(
-            context.Request.BodyReader, buffer => GetChargedBytes(context, buffer) == 0,
+            WatchUnreadData(context), buffer => GetChargedBytes(context, buffer) == 0,
             reader => ReadStreamMessageAsync(context, reader, held), held));
         await next(context);
+    }
+
+    // The reader stays in use until the response has been sent, because the client can send data until then. Over
+    // the quota, the whole connection is closed, which also drops the data that is still on its way. An in-memory
+    // server has no connections.
+    private PipeReader WatchUnreadData(HttpContext context)
+    {
+        if (context.Features.Get<IConnectionLifetimeFeature>() is not { } connection)
+        {
+            return context.Request.BodyReader;
+        }
+
+        var reader = new WatchedRequestReader(
+            context.Request.BodyReader,
+            (held, bytes) => TryReserveForWait(context, held, context.Features.Get<Caller>()?.Principal, bytes),
+            connection.Abort, node.Time);
+        context.Response.RegisterForDispose(reader);
+        return reader;
     }
 
     // A worker's messages are parsed on the node's scheduler, where a large one is long work.
@@ -133,9 +151,10 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
 
     // Reserves memory for a dashboard form without reading or authenticating it, because users have no token before
     // they log in. The dashboard enforces its own size and time limits. A form without a length may have the largest
-    // size.
+    // size, and so may the unread body of any other request.
     private ValueTask ReserveForFormAsync(HttpContext context, MemoryReservation held) =>
         HttpMethods.IsPost(context.Request.Method)
+        || context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true }
         ? ReserveForSmallRequestAsync(
             context, held,
             Math.Clamp(context.Request.ContentLength ?? Forms.BytesMax, MaxSmallRequestBytes, Forms.BytesMax))

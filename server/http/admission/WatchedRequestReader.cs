@@ -31,7 +31,7 @@ internal sealed class WatchedRequestReader : PipeReader, IDisposable
 
     /// <param name="reader">Reads what the client sends.</param>
     /// <param name="tryReserve">Charges this many unread bytes. Returns false if they exceed the quota.</param>
-    /// <param name="abort">Aborts the stream.</param>
+    /// <param name="abort">Closes the connection.</param>
     /// <param name="time">The clock.</param>
     public WatchedRequestReader(
         PipeReader reader, Func<MemoryReservation, long, bool> tryReserve, Action abort, TimeProvider time)
@@ -118,7 +118,6 @@ internal sealed class WatchedRequestReader : PipeReader, IDisposable
         }
     }
 
-    // The abort needs the lock too: after the disposal, the web server reuses the request for another stream.
     private void CheckUnreadData()
     {
         lock (_readLock)

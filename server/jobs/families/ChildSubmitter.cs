@@ -15,8 +15,10 @@ namespace Sched.Server.Jobs;
 /// <param name="parent">The running parent.</param>
 /// <param name="request">The request.</param>
 /// <param name="firstIndex">The index of the first child to submit. The request's earlier children exist.</param>
+/// <param name="expansion">Receives the memory reservation for what the children inherit.</param>
 internal sealed class ChildSubmitter(
-    Replica node, Caller caller, LeasedParent parent, RunChildrenRequest request, int firstIndex)
+    Replica node, Caller caller, LeasedParent parent, RunChildrenRequest request, int firstIndex,
+    MemoryReservation expansion)
 {
     private readonly TargetResolver _resolver = new(node, parent.Namespace, caller);
 
@@ -74,7 +76,11 @@ internal sealed class ChildSubmitter(
     {
         var (record, epoch) = (await node.RecordReader.ReadJobAsync(parent.Seq), await node.GetEpochUnixMsAsync(token));
         var (id, fields) = (record.FormatId(), Submission.ListFields[SkippedCount..request.Jobs.Count]);
-        long[] ancestors = [.. JobBody.Read(record.Spec.Body).Lineage?.Ancestors ?? [], JobLineage.HashId(id)];
+        var body = JobBody.Read(record.Spec.Body);
+        long[] ancestors = [.. body.Lineage?.Ancestors ?? [], JobLineage.HashId(id)];
+        node.ExpansionLimiter.Reserve(
+            expansion, parent.Namespace, fields.Length, body.Headers.Length,
+            body.Headers.Sum(static header => header.Key.Length + header.Value.Length));
         var jobs = ChildRequests.Inherit(request.Jobs.Skip(SkippedCount), record.Spec, parent.Queue);
         Children = new Submission(node, parent.Namespace, caller, epoch, jobs)
         {

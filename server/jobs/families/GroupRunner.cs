@@ -36,17 +36,18 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
             : ResumeErrors.ChildrenChanged(request.Name));
         var created = group?.CreatedCount ?? 0;
         var hasNewChildren = request.Jobs.Count > 0 && request.FirstIndex + request.Jobs.Count > created;
+        using var expansion = new MemoryReservation();
         return request switch
         {
             { ValidateOnly: true } => new()
             {
                 NextIndex = created,
-                QuotaBytes = await new ChildSubmitter(node, caller, parent, request, request.FirstIndex)
+                QuotaBytes = await new ChildSubmitter(node, caller, parent, request, request.FirstIndex, expansion)
                     .ValidateAsync(token),
             },
             { Uncaught: true } => await ProposeAsync(ChildrenAction.ReportUncaught),
             _ when group is { IsFinished: true } => ToResponse(ChildrenState.ChildrenFinished, created),
-            _ when hasNewChildren => await SubmitAsync(parent, group, token),
+            _ when hasNewChildren => await SubmitAsync(parent, group, expansion, token),
             _ when created == request.Count => await SuspendAsync(token),
             _ => ToResponse(group is null ? ChildrenState.ChildrenNew : ChildrenState.ChildrenIncomplete, created),
         };
@@ -65,13 +66,13 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
         node.Host.Read(engine => engine.Families.FindGroup(lease.JobSeq, request.Name));
 
     private async Task<RunChildrenResponse> SubmitAsync(
-        LeasedParent parent, ChildGroupView? group, CancellationToken token)
+        LeasedParent parent, ChildGroupView? group, MemoryReservation expansion, CancellationToken token)
     {
         var created = group?.CreatedCount ?? 0;
         ThrowIf(request.FirstIndex > created
             ? InvalidField("first_index", $"it is {request.FirstIndex}, but the next child has the index {created}.")
             : null);
-        var submitter = new ChildSubmitter(node, caller, parent, request, created);
+        var submitter = new ChildSubmitter(node, caller, parent, request, created, expansion);
         var ownBytes = await submitter.ValidateAsync(token);
         var quotaBytes = group?.QuotaBytes ?? GetGroupQuotaBytes(ownBytes);
         if (node.NewWorkRejection is not null)

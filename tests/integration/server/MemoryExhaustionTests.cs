@@ -43,6 +43,56 @@ public sealed class MemoryExhaustionTests
     public Task Partial_worker_messages_do_not_exhaust_memory() => OutlastsAsync(
         connections: 2, static client => SendHalvesAsync(client, "WorkerService/Work", Hello));
 
+    // Each hello takes all the namespace's seats, so the streams wait for their turn and are not read meanwhile.
+    [Fact]
+    public Task Data_on_waiting_worker_streams_does_not_exhaust_memory()
+    {
+        var hello = WorkerMessage.Parser.ParseFrom(Hello);
+        hello.Hello.HeldTokens.AddRange(Enumerable.Range(1, 900).Select(static i => (long)i));
+        return OutlastsAsync(connections: 300, async client =>
+        {
+            await client.CallAsync(1, "WorkerService/Work");
+            await client.SendAsync(1, hello.ToByteArray());
+            await client.WriteAsync(RawHttp2.Data, 0, 1, [0, 0, 0x4F, 0, 0]);
+            for (var sent = 0; sent < 2_000_000; sent += FrameBytes)
+            {
+                await client.WriteAsync(RawHttp2.Data, 0, 1, new byte[FrameBytes]);
+            }
+        });
+    }
+
+    // Each request is about 5 KB. Its jobs need 9 MB if they are valid, and 80 MB with 2,000 retry delays.
+    [Theory]
+    [InlineData(16)]
+    [InlineData(2_000)]
+    public Task Blocks_that_are_expanded_do_not_exhaust_memory(int delays) =>
+        OutlastsAsync(connections: 1, async client =>
+    {
+        var pairs = Enumerable.Range(0, 32).ToDictionary(static i => $"k{i}", static _ => "v");
+        var delay = new Google.Protobuf.WellKnownTypes.Duration { Seconds = delays > 16 ? 0 : 1 };
+        var block = new JobBlock
+        {
+            Common = new JobSpec
+            {
+                Id = "0197f1b2-3c4d-75b1-8a6b-7c8d9e0f1800", Type = "t", Headers = { pairs }, Labels = { pairs },
+                Retry = new RetryPolicy { Delays = { Enumerable.Repeat(delay, delays) } },
+            },
+            Lengths = { new int[1_000] },
+            Keys = { Enumerable.Range(0, delays > 16 ? 0 : 1_000).Select(static i => i == 0 ? "k" : "\u0001") },
+        };
+        await client.CloseWindowsAsync();
+        foreach (var stream in Streams[..60])
+        {
+            await client.CallAsync(stream, "JobService/SubmitJobs");
+            await client.SendAsync(stream, new SubmitJobsRequest { Block = block }.ToByteArray(), isLast: true);
+        }
+
+        foreach (var _ in Streams[..60])
+        {
+            await client.ReadAsync(RawHttp2.Headers);
+        }
+    });
+
     [Fact]
     [Trait("Category", "Scheduled")]
     public Task Requests_with_only_headers_do_not_exhaust_memory() =>
