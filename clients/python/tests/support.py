@@ -185,7 +185,8 @@ class Proxy:
         if isinstance(fault, SchedError):
             return web.json_response({"code": fault.code, "reason": fault.reason, "message": str(fault)}, status=400)
         target = URL(self._target + incoming.raw_path, encoded=True)
-        async with self._session.request(incoming.method, target, data=data or None) as response:
+        headers = {"sched-call": incoming.headers.get("sched-call", "0")}
+        async with self._session.request(incoming.method, target, data=data or None, headers=headers) as response:
             if fault == "lose response":
                 return web.Response(status=504)
             if response.content_type != "text/event-stream":

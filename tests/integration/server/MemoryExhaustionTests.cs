@@ -68,26 +68,29 @@ public sealed class MemoryExhaustionTests
     public Task Blocks_that_are_expanded_do_not_exhaust_memory(int delays) =>
         OutlastsAsync(connections: 1, async client =>
     {
-        var pairs = Enumerable.Range(0, 32).ToDictionary(static i => $"k{i}", static _ => "v");
+        var pairs = Enumerable.Range(0, delays > 16 ? 0 : 32).ToDictionary(static i => $"k{i}", static _ => "v");
         var delay = new Google.Protobuf.WellKnownTypes.Duration { Seconds = delays > 16 ? 0 : 1 };
         var block = new JobBlock
         {
             Common = new JobSpec
             {
-                Id = "0197f1b2-3c4d-75b1-8a6b-7c8d9e0f1800", Type = "t", Headers = { pairs }, Labels = { pairs },
+                Id = "0197f1b2-3c4d-75b1-8a6b-7c8d9e0f1800",
+                Type = "t",
+                Headers = { pairs },
+                Labels = { pairs },
                 Retry = new RetryPolicy { Delays = { Enumerable.Repeat(delay, delays) } },
             },
             Lengths = { new int[1_000] },
             Keys = { Enumerable.Range(0, delays > 16 ? 0 : 1_000).Select(static i => i == 0 ? "k" : "\u0001") },
         };
         await client.CloseWindowsAsync();
-        foreach (var stream in Streams[..60])
+        foreach (var stream in Streams)
         {
             await client.CallAsync(stream, "JobService/SubmitJobs");
             await client.SendAsync(stream, new SubmitJobsRequest { Block = block }.ToByteArray(), isLast: true);
         }
 
-        foreach (var _ in Streams[..60])
+        foreach (var _ in Streams)
         {
             await client.ReadAsync(RawHttp2.Headers);
         }
@@ -321,6 +324,7 @@ public sealed class MemoryExhaustionTests
         {
             await Task.WhenAll(clients.Select(client => Task.Run(() => AttackAsync(client, attack))));
             await SubmitFromElsewhereAsync(node);
+            Assert.DoesNotContain(nameof(OutOfMemoryException), node.Process.Text, StringComparison.Ordinal);
         }
         finally
         {
