@@ -43,20 +43,27 @@ internal static class BlockRequestConverter
         block.Common.Headers.Count + block.Common.Labels.Count + (block.Common.Retry?.Delays.Count ?? 0)
         + (block.Common.After is { } after ? after.Jobs.Count + after.Batches.Count : 0);
 
+    /// <summary>
+    /// Lists the jobs of a block that the engine took whole, with only the fields that their results refer to. Such a
+    /// block has no batch and no unique key.
+    /// </summary>
+    public static IEnumerable<V1.JobSpec> ListJobReferences(V1.JobBlock block) =>
+        ListJobIds(block).Select(id => new V1.JobSpec { Id = id, Queue = block.Common.Queue });
+
     /// <summary>Expands a validated block into individual jobs.</summary>
     public static IEnumerable<V1.JobSpec> SplitIntoJobs(V1.JobBlock block)
     {
-        JobIds.IsInSeries(Encoding.UTF8.GetBytes(block.Common.Id), out var high, out var low);
-
         // The jobs share their follow-ups, so that a small request does not become a large one.
         var common = block.Common.Clone();
         (common.OnSuccess, common.OnDead) = (null, null);
-        for (var (i, start) = (0, 0); i < block.Lengths.Count; start += block.Lengths[i++])
+        var start = 0;
+        foreach (var (i, id) in ListJobIds(block).Index())
         {
             var (job, dueOffset) = (common.Clone(), Times.ToDuration(GetDueOffsetMs(block, i)));
             (job.OnSuccess, job.OnDead) = (block.Common.OnSuccess, block.Common.OnDead);
-            job.Id = Encoding.UTF8.GetString(JobIds.FormatUuid(high, low + (uint)i));
+            job.Id = id;
             job.Payload = ByteString.CopyFrom(block.Payloads.Span.Slice(start, block.Lengths[i]));
+            start += block.Lengths[i];
             job.Key = block.Keys.Count == 0 ? job.Key : block.Keys[i];
             if (job.Due is { } due)
             {
@@ -125,6 +132,13 @@ internal static class BlockRequestConverter
             ? ApiErrors.InvalidField("block.keys", $"it has {block.Keys.Count} values for {block.Lengths.Count} jobs.")
         : common.Key.Length > 0 ? ApiErrors.InvalidField("block.common.key", "it must be empty if block.keys is set.")
         : null;
+
+    private static IEnumerable<string> ListJobIds(V1.JobBlock block)
+    {
+        JobIds.IsInSeries(Encoding.UTF8.GetBytes(block.Common.Id), out var high, out var low);
+        return Enumerable.Range(0, block.Lengths.Count)
+            .Select(i => Encoding.UTF8.GetString(JobIds.FormatUuid(high, low + (uint)i)));
+    }
 
     private static long GetDueOffsetMs(V1.JobBlock block, int i) =>
         block.DueOffsetsMs.Count == 0 ? 0 : block.DueOffsetsMs[i];

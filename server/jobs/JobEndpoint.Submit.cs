@@ -126,9 +126,10 @@ internal sealed partial class JobEndpoint
             return new SubmitJobsResponse { BlockResult = common[0].Response };
         }
 
-        var expanded = common.WithJobs([.. BlockRequestConverter.SplitIntoJobs(block)]);
-        await expanded.SetResultsAsync([.. Enumerable.Range(0, jobs.Count)], applied);
-        return expanded.ToResponse();
+        // A committed block can no longer be throttled, so its common fields must not be copied.
+        var individual = common.WithJobs([.. BlockRequestConverter.ListJobReferences(block)]);
+        await individual.SetResultsAsync([.. Enumerable.Range(0, jobs.Count)], applied);
+        return individual.ToResponse();
     }
 
     // Returns the open dependents. Below their feature level, it rejects them instead.

@@ -62,6 +62,7 @@ public sealed class BlockSubmitTests(OneNode shared)
         Assert.Equal(block.Common.Id, first.BlockResult.Id);
         Assert.Null(second.BlockResult);
         Assert.All(second.Results, static result => Assert.True(result.Submitted.Duplicate));
+        Assert.Equal((block.Common.Id, last.Id), (second.Results[0].Submitted.Id, second.Results[^1].Submitted.Id));
         Assert.True(single.Duplicate);
         var rejection = await Rejection.OfAsync(() => _node.Api.SubmitAsync(new JobSpec(last) { Type = "other" }));
         Assert.Equal("JOB_ID_REUSED", rejection.Reason);
