@@ -280,7 +280,7 @@ internal sealed partial class RunTransitions(
 
     private void WriteOutcome(in OutcomeRecord outcome) =>
         scheduleRuns.RecordOutcome(in outcome, history.WriteOutcome(
-            outcome, scheduleRuns.GetNewestOutcomeSeq(outcome.ScheduleId),
+            outcome, scheduleRuns.GetPreviousOutcomeSeq(in outcome),
             scheduleRuns.GetSuccessRetentionHours(outcome.ScheduleId),
             neverExpires: ready.WouldBlockKey(outcome.Seq, outcome.State)));
 

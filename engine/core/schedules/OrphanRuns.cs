@@ -15,6 +15,8 @@ internal sealed class OrphanRuns
         : [.. _runsByNameHash.GetViewBetween((nameHash, 0), (nameHash, long.MaxValue))
             .Select(static orphan => orphan.Run)];
 
+    public bool TryGetNameHash(long run, out long nameHash) => _nameHashByRun.TryGetValue(run, out nameHash);
+
     public void Add(long nameHash, long run)
     {
         _nameHashByRun[run] = nameHash;

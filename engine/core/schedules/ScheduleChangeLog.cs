@@ -121,6 +121,15 @@ internal sealed class ScheduleChangeLog(
     public long GetNewestOutcomeSeq(long name) =>
         _newestSlotByName.TryGetSlot(name, out var slot) ? _rows.GetReadOnly(slot).NewestOutcomeSeq : 0;
 
+    /// <summary>Does nothing unless the deletion of a schedule with this name is retained.</summary>
+    public void SetNewestOutcomeSeq(long name, long outcomeSeq)
+    {
+        if (_newestSlotByName.TryGetSlot(name, out var slot))
+        {
+            _rows[slot].NewestOutcomeSeq = outcomeSeq;
+        }
+    }
+
     /// <summary>Lists the changes of all schedules of a namespace, newest first.</summary>
     /// <param name="ns">The namespace; 0 for all.</param>
     /// <param name="from">The position to start at.</param>

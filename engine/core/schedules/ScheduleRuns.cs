@@ -128,6 +128,11 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     {
         if (!schedules.TryGetSlot(outcome.ScheduleId, out var slot))
         {
+            if (IsListedUnderName(outcome.Seq, out var name))
+            {
+                schedules.SetNewestOutcomeSeqByName(name, outcomeSeq);
+            }
+
             batches.FindByScheduleRun(outcome.Seq)?.ScheduleRun.LastAttemptStartedAtMs =
                 entry.ClockMs - outcome.DurationMs;
             return;
@@ -232,6 +237,11 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     public long GetNewestOutcomeSeq(long schedule) =>
         schedules.TryGetSlot(schedule, out var slot) ? schedules.PeekRow(slot).NewestOutcomeSeq : 0;
 
+    /// <summary>The outcome that precedes a new one in the list of its schedule's runs; 0 for none.</summary>
+    public long GetPreviousOutcomeSeq(in OutcomeRecord outcome) => IsListedUnderName(outcome.Seq, out var name)
+        ? schedules.GetNewestOutcomeSeqByName(name)
+        : GetNewestOutcomeSeq(outcome.ScheduleId);
+
     /// <summary>
     /// How many hours to retain a successful run: three times the interval since the previous success, so that it is
     /// still available for comparison if the next run fails.
@@ -271,6 +281,10 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
             : row is { OverlapPolicy: not ScheduleOverlap.AllowAll, IsBackfill: false, ArmedCount: > 0 }
                 && failedMs + waitMs >= row.FirstArmed.DueMs;
     }
+
+    // An orphan's outcome joins the list of its deleted schedule, which a new schedule with that name continues.
+    private bool IsListedUnderName(long run, out long name) =>
+        schedules.OrphanRuns.TryGetNameHash(run, out name) && entry.FeatureLevel >= FeatureLevels.Version1;
 
     private void RecordOutcome(BatchState batch)
     {

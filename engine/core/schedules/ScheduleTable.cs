@@ -70,6 +70,22 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     public bool TryGetSlotByName(uint ns, ReadOnlySpan<byte> name, out int slot) =>
         _slotByNameHash.TryGetSlot(JobIds.ComputeKeyHash(_applyContext.HashKey, ns, name), out slot);
 
+    /// <summary>The newest outcome of the schedule with this name, which may be deleted; 0 for none.</summary>
+    public long GetNewestOutcomeSeqByName(long name) =>
+        TryGetSlotByName(name, out var slot) ? PeekRow(slot).NewestOutcomeSeq : _changeLog.GetNewestOutcomeSeq(name);
+
+    public void SetNewestOutcomeSeqByName(long name, long outcomeSeq)
+    {
+        if (TryGetSlotByName(name, out var slot))
+        {
+            _rows[slot].NewestOutcomeSeq = outcomeSeq;
+        }
+        else
+        {
+            _changeLog.SetNewestOutcomeSeq(name, outcomeSeq);
+        }
+    }
+
     public int Add(long nameHash, NamespaceState ns, long seq, in ScheduleSpec spec)
     {
         Invariant.Holds(!TryGetSlotByName(nameHash, out _));

@@ -275,6 +275,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         foreach (var run in state.Orphans.Where(run => IsNamesake(run.Schedule!)).ToList())
         {
             state.Orphans.Remove(run);
+            run.IsUnlistedOrphan |= run is { IsLive: false, Owner: { IsGone: true, IsBackfill: true } };
             (run.Owner, run.HasLeftSchedule, run.HasEndedForSchedule, run.Day) = (schedule, false, false, 0);
             run.HasOutcomeFromBeforeAdoption = !run.IsLive;
             schedule.Running[run.Seq] = run;

@@ -51,6 +51,12 @@ internal sealed class ModelRun
     /// <summary>Whether the run's own job had finished when its schedule adopted it, together with its batch.</summary>
     public bool HasOutcomeFromBeforeAdoption { get; set; }
 
+    /// <summary>
+    /// Whether a schedule that adopts the finished run cannot list it: it finished as an orphan at feature level 1, or
+    /// it belonged to a backfill, whose delete is not in the history.
+    /// </summary>
+    public bool IsUnlistedOrphan { get; set; }
+
     public long FireTimeMs { get; init; }
 
     /// <summary>The requested due time, with any delay already converted to an absolute time.</summary>

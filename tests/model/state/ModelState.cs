@@ -356,9 +356,9 @@ internal sealed partial class ModelState
         var successHours = run is { HasLeftSchedule: false, Owner: { IsGone: false, SucceededMs: > 0 and var lastMs } }
             ? (int)((ClockMs - lastMs) / TimeSpan.FromMinutes(20).TotalMilliseconds) + 1
             : 0;
+        run.IsUnlistedOrphan = FeatureLevel < FeatureLevels.Version1 && Orphans.Contains(run);
         Enter(run, state);
-        run.FinishedMs = ClockMs;
-        run.EndedMs = ClockMs - SteppedMs;
+        (run.FinishedMs, run.EndedMs) = (ClockMs, ClockMs - SteppedMs);
         run.Queue.KeepUntil(SteadyMs + (long)TimeSpan.FromHours(LongestHistoryHours).TotalMilliseconds);
         (run.HasFailed, run.IsDeleted) = (false, isDeleted);
         var failed = run.Queue.History.FailedHours is > 0 and var hours ? hours : 14 * 24;

@@ -202,6 +202,26 @@ public sealed class ScheduleTests(OneNode shared)
     }
 
     [Fact]
+    public async Task A_restored_schedule_lists_the_run_that_finished_while_it_was_deleted()
+    {
+        await _api.PutOneAsync(new PutSchedule { Schedule = Daily("restored", queue: "restored") });
+        var before = await _api.TriggerAsync("restored", "a");
+        await _api.CancelAsync(before.Id);
+        var during = await _api.TriggerAsync("restored", "b");
+        using var worker = await WorkerAsync("restored");
+        var leases = await worker.LeasesAsync();
+
+        var deleted = Assert.Single((await _api.DeleteAsync("restored")).Results).Changed;
+        await worker.AckAsync(leases, AckKind.AckSuccess);
+        Assert.Null(Assert.Single(await _api.UndoAsync(deleted.Change)).Error);
+        var after = await _api.TriggerAsync("restored", "c");
+        await worker.AckAsync(await worker.LeasesAsync(), AckKind.AckSuccess);
+
+        var runs = (await _api.ListAsync(new ListJobsRequest { Filter = new() { Schedule = "restored" } })).Jobs;
+        Assert.Equal([after.Id, during.Id, before.Id], runs.Select(static job => job.Spec.Id));
+    }
+
+    [Fact]
     public async Task A_backfill_respects_its_max_concurrency()
     {
         await _api.PutOneAsync(new PutSchedule { Schedule = Daily("wide", queue: "wide") });

@@ -22,4 +22,10 @@ public sealed class RandomCommandTests
             Assert.NotEmpty(RandomList.Run(first + offset));
         }
     }
+
+    // A run with an open batch finishes after its backfill or schedule was deleted, and a new schedule adopts it.
+    [Theory]
+    [InlineData(1_016)]
+    [InlineData(3_026)]
+    public void Seeds_that_once_failed_conform_too(int seed) => Assert.NotEmpty(RandomList.Run(seed));
 }

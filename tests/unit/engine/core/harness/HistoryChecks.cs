@@ -111,13 +111,15 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
         }
 
         // Compare only the start of the listing, because it may end with runs of a deleted schedule that had the same
-        // name. An adopted run whose own job had already finished is among those.
+        // name. An adopted run whose own job had already finished is among those. The runs that an unfinished delete
+        // has detached from this schedule can be anywhere.
         var endedRuns = state.Runs.Values.Where(run => run.Owner == schedule && run.HasEndedForSchedule).ToArray();
-        var ended = endedRuns.Select(static run => run.Seq).ToHashSet();
+        var ended = endedRuns.Where(static run => !run.IsUnlistedOrphan).Select(static run => run.Seq).ToHashSet();
         var own = endedRuns.Where(static run => !run.HasOutcomeFromBeforeAdoption).Select(static run => run.Seq)
             .ToHashSet();
+        var start = listed.Distinct().Where(seq => own.Contains(seq) || state.Runs[seq].Owner != schedule);
         Require(
-            own.SetEquals(listed.Distinct().Take(own.Count)) && ended.IsSubsetOf(listed),
+            own.SetEquals(start.Take(own.Count)) && ended.IsSubsetOf(listed),
             $"{schedule} has ended [{string.Join(", ", ended)}], not [{string.Join(", ", listed)}].");
         Require(
             listed.TrueForAll(seq => state.Runs[seq].Schedule?.Name == schedule.Name),
