@@ -14,10 +14,12 @@ public sealed class FamilyFailoverTests : IAsyncLifetime
     private const string Worker = "dotnet";
 
     private static readonly JobFilter Leaves = new() { Type = "add" };
+    private static readonly JobFilter Live = new() { States = [JobState.Scheduled, JobState.Ready, JobState.Leased] };
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
     private readonly ConformanceCluster _cluster = new();
     private readonly Stopwatch _elapsed = new();
+    private readonly List<Driver> _workers = [];
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -25,7 +27,20 @@ public sealed class FamilyFailoverTests : IAsyncLifetime
 
     public ValueTask InitializeAsync() => _cluster.InitializeAsync();
 
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            if (TestContext.Current.TestState?.Result == TestResult.Failed && _workers.Count > 0)
+            {
+                await ReportStateAsync();
+            }
+        }
+        finally
+        {
+            await _cluster.DisposeAsync();
+        }
+    }
 
     [Theory]
     [InlineData(true)]
@@ -67,8 +82,7 @@ public sealed class FamilyFailoverTests : IAsyncLifetime
         Report("The root is cancelled");
         await KillLeaderAsync();
 
-        var live = new JobFilter { States = [JobState.Scheduled, JobState.Ready, JobState.Leased] };
-        await Eventually.HoldsAsync(async () => await CountAsync(live) == 0, "no job is live", Limit);
+        await Eventually.HoldsAsync(async () => await CountAsync(Live) == 0, "no job is live", Limit);
         Report("No job is live");
         var root = await Client.GetAsync(Root, Stop);
         var descendants = await Client.ListAsync(null, 1_000, Stop)
@@ -89,7 +103,8 @@ public sealed class FamilyFailoverTests : IAsyncLifetime
 
     private async Task SubmitRootAsync(int count, int depth)
     {
-        await _cluster.DriverOf(Worker).OpenGateAsync("started");
+        _workers.Add(_cluster.DriverOf(Worker));
+        await _workers[^1].OpenGateAsync("started");
         var payload = JsonSerializer.SerializeToUtf8Bytes(new { count, depth });
         _elapsed.Start();
         await Client.SubmitAsync(
@@ -119,7 +134,27 @@ public sealed class FamilyFailoverTests : IAsyncLifetime
     {
         await _cluster.DriverOf(Worker).Process.KillAsync();
         Report("The worker is killed");
-        _cluster.DriverOf(Worker);
+        _workers.Add(_cluster.DriverOf(Worker));
+    }
+
+    // A timeout alone does not tell whether the worker, the cluster or a job is stuck. The logs come first, because the
+    // requests fail without a leader.
+    private async Task ReportStateAsync()
+    {
+        var worker = _workers[^1].Process;
+        var lines = worker.Text.Split('\n').Where(static line => !line.StartsWith("run ", StringComparison.Ordinal));
+        Report($"The worker {(worker.HasExited ? "has exited" : "is running")}:\n{string.Join('\n', lines)}");
+        foreach (var node in _cluster.Cluster.Nodes)
+        {
+            Report($"The log of {node.Address}:\n{node.Process.Text}");
+        }
+
+        Report($"The root is {(await Client.GetAsync(Root, Stop)).Proto}");
+        Report($"{await CountAsync(Live)} jobs are live");
+        await foreach (var job in Client.ListAsync(Live, 10, Stop).Take(10))
+        {
+            Report($"{job.Proto}");
+        }
     }
 
     private void Report(string what) =>
