@@ -134,6 +134,9 @@ internal sealed class FakeWorkerStream : IClientStreamWriter<WorkerMessage>, IAs
         held.SetResult();
     }
 
+    /// <summary>Fails the pending write.</summary>
+    public void FailWrites(Exception error) => _heldWrites!.SetException(error);
+
     public Task WriteAsync(WorkerMessage message)
     {
         if (_error is not null)

@@ -90,6 +90,44 @@ public sealed partial class WorkerTests : IDisposable
         Stop(worker, stream);
     }
 
+    // The connection's read and write fail separately, in either order.
+    [Theory]
+    [InlineData(typeof(IOException), true)]
+    [InlineData(typeof(IOException), false)]
+    [InlineData(typeof(HttpRequestException), true)]
+    [InlineData(typeof(ObjectDisposedException), true)]
+    public void A_job_whose_started_mark_fails_runs_after_the_resume(Type error, bool writeFailsFirst)
+    {
+        var worker = Run((_, _) => ValueTask.FromResult(JobResult.Success()));
+        var stream = _cluster.NextStream();
+        stream.Welcome();
+        stream.Next(Kind.Credit);
+        stream.HoldWrites();
+        stream.Send(Leases(7, 1));
+        stream.Next(Kind.Started);
+
+        Action[] failures =
+        [
+            () => stream.FailWrites((Exception)Activator.CreateInstance(error, "Reset.")!),
+            () => stream.Break(FakeCluster.Error(StatusCode.Unavailable, "")),
+        ];
+        foreach (var fail in writeFailsFirst ? failures : failures.Reverse())
+        {
+            fail();
+            _pump.RunAll();
+        }
+
+        var next = NextStreamInTime();
+        var hello = next.Welcome();
+        Assert.Equal([7], hello.HeldTokens);
+        Assert.Empty(hello.StartedTokens);
+        Assert.Equal([7], next.Next(Kind.Started).Started.Tokens);
+        next.Answer(next.Next(Kind.Ack).Ack);
+        Stop(worker, next);
+        Assert.Equal(("start 7", "accepted 7 Success"), (_history.Next(), _history.Next()));
+        Assert.False(_history.HasNext);
+    }
+
     [Fact]
     public void Results_failures_and_throws_are_acknowledged_one_by_one()
     {

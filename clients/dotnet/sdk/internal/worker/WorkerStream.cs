@@ -128,10 +128,10 @@ internal sealed class WorkerStream : IDisposable
             await _call.RequestStream.WriteAsync(message);
             return true;
         }
-        catch (Exception error) when (error is RpcException or InvalidOperationException or OperationCanceledException
-            or ObjectDisposedException)
+        catch (Exception)
         {
-            // Ignore the error here; the read loop reports it.
+            // The read loop reports the error. It can be of any type: the gRPC client lets the transport's exceptions
+            // through when it flushes.
             return false;
         }
     }
