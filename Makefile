@@ -10,6 +10,9 @@ OUTPUT := artifacts/bin
 # The directory with the schedd that the tests start. SCHED_PROGRAMS selects the output of 'make publish'.
 PROGRAMS := $(or $(SCHED_PROGRAMS),$(OUTPUT)/Server/release)
 
+# The output of 'make publish-node'.
+RELEASE_NODE := $(CURDIR)/artifacts/node
+
 # The programs look for the runtime where installers put it, not on the PATH; this points them to the one that built them.
 export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 
@@ -17,7 +20,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .PHONY: help programs build verify bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray test-guarantees soak soak-check check check-format check-benchmarks sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
   bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-clients test-python test-node test-proxy node-client packages docs docs-reference format public-api \
-  record-release sdk restore bench-schedules
+  record-release sdk restore bench-schedules publish-node
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
 # only, so that nodes and tests do not inherit them. The numbers are hexadecimal.
@@ -148,8 +151,10 @@ test-chaos: build ## Inject crashes and disk faults, as root: MODE=long|short
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style durability --mode $(MODE) $(if $(SEED),--seed $(SEED)) \
 	  $(if $(ONLY),--only "$(ONLY)") $(if $(EXCEPT),--except "$(EXCEPT)")
 
-test-gray: build ## Inject gray failures: MODE=long|short
-	@$(OUTPUT)/JepsenStyle/release/jepsen-style gray --mode $(MODE)
+# The long mode times a failover on overloaded cores, where any other build waits mostly for the JIT compiler.
+GRAY_NODE := $(if $(filter long,$(MODE)),$(RELEASE_NODE)/schedd)
+test-gray: build $(if $(GRAY_NODE),publish-node) ## Inject gray failures: MODE=long|short
+	@$(OUTPUT)/JepsenStyle/release/jepsen-style gray --mode $(MODE) $(if $(GRAY_NODE),--schedd "$(GRAY_NODE)")
 
 SECS ?= 60
 test-guarantees: build ## Check the guarantees through every client, under faults: SECS=60 ROUNDS=3 SEED=1
@@ -202,7 +207,7 @@ $(BULLMQ): bench/bullmq/package-lock.json
 # KEEP=1 updates docs/concepts/benchmarks.md.
 KEEP ?=
 ARGS ?=
-BENCH_CLIENTS = python3 bench/clients/compare.py --schedd "$(DIR)/schedd"
+BENCH_CLIENTS = python3 bench/clients/compare.py --schedd "$(or $(SCHED_NODE),$(DIR)/schedd)"
 bench: build publish ## Compare Sched with other schedulers (55 minutes).
 	@! command -v npm >/dev/null || $(MAKE) --no-print-directory node-client $(BULLMQ)
 	@SCHED_PROGRAMS="$(DIR)" $(OUTPUT)/ClusterBench/release/cluster-bench compare --chart artifacts/bench.svg $(ARGS) \
@@ -286,6 +291,12 @@ publish: sdk ## Publish ReadyToRun programs: DIR=artifacts/sched
 	    --no-self-contained --property:PublishReadyToRun=true --output "$(DIR)" || exit 1; \
 	done
 	@cp deploy/*.service "$(DIR)"
+
+# Publish schedd as the release packages have it: precompiled together with .NET, which takes five minutes. It has its
+# own intermediate files, because 'make publish' cannot use them.
+publish-node: sdk
+	@$(DOTNET) publish server/Server.csproj $(FAST) --use-current-runtime --self-contained \
+	  --property:PublishReadyToRun=true --artifacts-path "$(RELEASE_NODE)-build" --output "$(RELEASE_NODE)"
 
 # Write only the NuGet packages and .NET tools, which needs neither Python nor Node.js.
 nuget: build
