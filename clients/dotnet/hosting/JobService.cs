@@ -45,7 +45,7 @@ internal sealed partial class JobService(
         _options = OptionsOfWorker();
         if (RunsWorker)
         {
-            _ = NewWorkers();
+            Array.ForEach(SplitOptions(), options => NewWorker(options));
         }
 
         return Task.CompletedTask;
@@ -97,7 +97,7 @@ internal sealed partial class JobService(
     {
         await devNode.Found.WaitAsync(cancellationToken);
         await Task.WhenAll(
-            InsistAsync("The worker", WorkAsync, cancellationToken),
+            WorkAsync(cancellationToken),
             InsistAsync(
                 "Applying the schedules", put => schedules.KeepAsync(_options.TimeProvider, put), cancellationToken));
     }
@@ -117,13 +117,16 @@ internal sealed partial class JobService(
 
         // Handlers inherit the factory, so that setting it again for each job is free.
         AmbientJobFactory.Use(handlers.Factory);
-        await Task.WhenAll(NewWorkers().Select(worker => worker.RunAsync(cancellationToken)));
+
+        // Each worker is retried on its own, because the cluster can reject one queue and accept the others.
+        await Task.WhenAll(SplitOptions().Select(options => InsistAsync(
+            $"The worker '{options.Name}'", stop => NewWorker(options).RunAsync(stop), cancellationToken)));
     }
 
     /// <summary>
-    /// Creates one worker for each queue that has dedicated slots, and one shared worker for the other queues.
+    /// Returns the options of one worker for each queue that has dedicated slots, and of one for the other queues.
     /// </summary>
-    private JobWorker[] NewWorkers()
+    private JobWorkerOptions[] SplitOptions()
     {
         var alone = _options.Queues.Where(queue => SlotsOf(queue) is not null).ToArray();
         string[] others = [.. _options.Queues.Except(alone)];
@@ -137,11 +140,11 @@ internal sealed partial class JobService(
 
         return
         [
-            .. others.Length == 0 ? [] : new[] { NewWorker(_options with { Queues = others }) },
-            .. alone.Select(queue => NewWorker(_options with
+            .. others.Length == 0 ? [] : new[] { _options with { Queues = others } },
+            .. alone.Select(queue => _options with
             {
                 Name = $"{_options.Name}/{queue}", Queues = [queue], Slots = SlotsOf(queue)!.Value,
-            })),
+            }),
         ];
     }
 

@@ -273,6 +273,32 @@ public sealed class HostingTests
                 hello.Queues.Single(), hello.Worker.EndsWith("/letters", StringComparison.Ordinal))).Order());
     }
 
+    [Theory]
+    [InlineData("default")]
+    [InlineData("letters")]
+    public void A_rejected_worker_is_logged_and_retried_while_the_other_runs(string rejected)
+    {
+        using var application = new FakeApplication(
+            new JobCatalog().Add<Greeter, Greeting>().Add<Quitter>(),
+            static services => services.AddSingleton<Desk>().AddScoped<Pen>(),
+            static sched => sched.Queues["letters"] = new QueueOptions { Slots = 1 });
+        application.Cluster.Serve = static _ =>
+            new ApplyScheduleSetResponse { IsOwner = true, NextRequestDelay = new() { Seconds = 10 } };
+        application.Start();
+        var streams = new[] { application.Cluster.NextStream(), application.Cluster.NextStream() }
+            .ToDictionary(static stream => stream.Next(Kind.Hello).Hello.Queues.Single());
+        var accepted = streams.Single(each => each.Key != rejected).Value;
+        accepted.AcknowledgesKeepAlives = true;
+        accepted.Send(new ServerMessage { Welcome = new Welcome { Session = "s-1", TtlMs = 60_000 } });
+
+        streams[rejected].Break(FakeCluster.Error(StatusCode.PermissionDenied, ErrorReasons.PermissionDenied));
+        application.Pass(TimeSpan.FromSeconds(11));
+
+        Assert.Single(application.Log.Events, static e => e.Is(LogLevel.Warning, "Failed"));
+        Assert.Equal([rejected], application.Cluster.NextStream().Welcome().Queues);
+        Assert.False(accepted.IsAborted);
+    }
+
     [Fact]
     public void The_worker_starts_only_after_its_queue_limit_is_set()
     {
