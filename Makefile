@@ -152,7 +152,7 @@ test-chaos: build ## Inject crashes and disk faults, as root: MODE=long|short
 	  $(if $(ONLY),--only "$(ONLY)") $(if $(EXCEPT),--except "$(EXCEPT)")
 
 # The long mode times a failover on overloaded cores, where any other build waits mostly for the JIT compiler.
-GRAY_NODE := $(if $(filter long,$(MODE)),$(RELEASE_NODE)/schedd)
+GRAY_NODE := $(if $(SCHED_NODE),,$(if $(filter long,$(MODE)),$(RELEASE_NODE)/schedd))
 test-gray: build $(if $(GRAY_NODE),publish-node) ## Inject gray failures: MODE=long|short
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style gray --mode $(MODE) $(if $(GRAY_NODE),--schedd "$(GRAY_NODE)")
 
