@@ -5,7 +5,7 @@ namespace Sched.Sdk.Internal;
 
 /// <summary>
 /// Sends the API token with each request. A token file is reread every few seconds, so that the token can be rotated
-/// without a restart.
+/// without a restart. While a rotation leaves the file unreadable or empty, the previous token is used.
 /// </summary>
 internal sealed class TokenSource(string? token, string? file, TimeProvider time)
 {
@@ -37,13 +37,18 @@ internal sealed class TokenSource(string? token, string? file, TimeProvider time
 
         try
         {
-            (_token, _readAt) = (File.ReadAllText(file).Trim(), time.GetTimestamp());
-            return _token;
+            _token = File.ReadAllText(file).Trim() is { Length: > 0 } current ? current : _token;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new RpcException(new Status(
-                StatusCode.Unauthenticated, $"The token in '{file}' cannot be read: {e.Message}"));
+            if (_readAt is null)
+            {
+                throw new RpcException(new Status(
+                    StatusCode.Unauthenticated, $"The token in '{file}' cannot be read: {e.Message}"));
+            }
         }
+
+        _readAt = time.GetTimestamp();
+        return _token;
     }
 }

@@ -31,8 +31,16 @@ internal sealed class WorkerStream : IDisposable
         _next = next;
         Closed = _closed.Token;
         Metadata? headers = unreachableLeader is null ? null : [new(NodeHeaders.UnreachableLeader, unreachableLeader)];
-        _call = new V1.WorkerService.WorkerServiceClient(invoker)
-            .Work(new CallOptions(headers, cancellationToken: _closed.Token));
+        try
+        {
+            _call = new V1.WorkerService.WorkerServiceClient(invoker)
+                .Work(new CallOptions(headers, cancellationToken: _closed.Token));
+        }
+        catch (RpcException error)
+        {
+            // The token file has never been readable.
+            throw Errors.From(error, endpoint);
+        }
     }
 
     /// <summary>Cancelled when the stream ends.</summary>

@@ -1,0 +1,74 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Sched.Sdk;
+using Sched.Tests.Fakes;
+using Xunit;
+
+namespace Sched.Tests.Sdk;
+
+/// <content>The token file.</content>
+public sealed partial class WorkerTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_worker_resumes_with_its_previous_token_while_the_file_is_being_replaced(bool isMissing)
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllText(file, "old");
+            var sent = new List<string?>();
+            var worker = RunWithTokenFile(file, sent);
+            var stream = _cluster.NextStream();
+            stream.Welcome();
+
+            File.WriteAllText(file, "");
+            if (isMissing)
+            {
+                File.Delete(file);
+            }
+
+            stream = ReconnectAfterReread(stream);
+            File.WriteAllText(file, "new");
+            stream = ReconnectAfterReread(stream);
+
+            Assert.Equal(["Bearer old", "Bearer old", "Bearer new"], sent);
+            Stop(worker, stream);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    [Fact]
+    public void A_worker_whose_token_file_does_not_exist_fails()
+    {
+        var worker = RunWithTokenFile(Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()), []);
+
+        Assert.Equal(ErrorCode.Unauthenticated, Assert.Throws<SchedException>(() => _pump.Run(worker)).Code);
+    }
+
+    private Task RunWithTokenFile(string file, List<string?> sent) => Run(
+        static (_, _) => ValueTask.FromResult(JobResult.Success()),
+        options => options with
+        {
+            TokenFile = file,
+            Connect = endpoint => _cluster.Connect(endpoint).Intercept(headers =>
+            {
+                sent.Add(headers.GetValue("authorization"));
+                return headers;
+            }),
+        });
+
+    private FakeWorkerStream ReconnectAfterReread(FakeWorkerStream stream)
+    {
+        stream.AcknowledgesKeepAlives = true;
+        Pass(6);
+        stream.Break(FakeCluster.Error(StatusCode.Unavailable, ""));
+        var next = NextStreamInTime();
+        Assert.Equal("s-1", next.Welcome().ResumeSession);
+        return next;
+    }
+}
