@@ -20,9 +20,10 @@ internal sealed class ProductionNode(string schedd, string name, string director
     /// <summary>The CAs that this node's API certificate has now, as <c>schedctl cluster ca</c> prints them.</summary>
     public string CaFile => Path.Combine(Directory, "ca.pem");
 
-    private string ConfigFile => Path.Combine($"{Directory}.etc", "schedd.json");
+    /// <summary>The admin socket, which the node creates when it starts to listen.</summary>
+    public string Socket => Path.Combine(Directory, "admin.sock");
 
-    private string Socket => Path.Combine(Directory, "admin.sock");
+    private string ConfigFile => Path.Combine($"{Directory}.etc", "schedd.json");
 
     /// <summary>Runs <c>schedd setup</c> on a new machine.</summary>
     /// <param name="member">A running member of the cluster to join; null for the first node.</param>

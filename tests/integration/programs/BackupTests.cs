@@ -109,6 +109,7 @@ public sealed class BackupTests
 
         // An empty node can join the restored cluster, but a node with data from the original cluster cannot.
         cluster[1].Start(Calm);
+        await cluster[1].Process.LogsAsync(LogEvent.WaitingToBeAdded);
         Assert.Equal(0, (await RunAsync(cluster[0], "cluster", "add", cluster[1].Membership)).ExitCode);
         await cluster.LeaderAsync();
         Assert.True(await cluster[1].HasAsync("before"));

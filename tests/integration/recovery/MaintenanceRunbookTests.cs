@@ -28,6 +28,7 @@ public sealed class MaintenanceRunbookTests() : ProductionTest(nodes: 3)
         }
 
         node.Start();
+        await Cluster.WaitForAsync(() => Task.FromResult(File.Exists(node.Socket)), $"{node.Name} to listen", Stop);
         await Cluster.Nodes[1].SchedctlAsync(
             ["cluster", "replace", node.Name, .. hasNewAddress && number == 0 ? [node.Membership] : (string[])[]]);
 

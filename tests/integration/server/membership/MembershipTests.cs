@@ -147,6 +147,7 @@ public sealed class MembershipTests
         var (fresh, gone) = (other[3], cluster[0]);
         fresh.Start(Often);
         await SubmitAsync(cluster[1], "j", 100);
+        await fresh.Process.LogsAsync(LogEvent.WaitingToBeAdded);
 
         Assert.Equal("", await RunAsync(cluster[1], "cluster", "replace", gone.Name, fresh.Membership));
 
@@ -217,6 +218,7 @@ public sealed class MembershipTests
         cluster[0].Start(["--bootstrap", .. Often]);
         await cluster.LeaderAsync();
         cluster[1].Start(Often);
+        await cluster[1].Process.LogsAsync(LogEvent.WaitingToBeAdded);
         Assert.Equal("", await RunAsync(cluster[0], "cluster", "add", cluster[1].Membership));
         await RejectedAsync(cluster[2], cluster[0]);
         Assert.Equal("", await RunAsync(cluster[0], "cluster", "remove", cluster[1].Name));
@@ -230,6 +232,7 @@ public sealed class MembershipTests
             Directory.CreateDirectory(newcomer.Directory);
             await File.WriteAllTextAsync(Path.Combine(newcomer.Directory, "node.json"), mark.ToJsonString());
             newcomer.Start(Often);
+            await newcomer.Process.LogsAsync(LogEvent.NodeStarted);
             var rejection = await RunAsync(cluster[0], "cluster", "add", newcomer.Membership);
             MessageAssert.Has(rejection, "CANNOT_JOIN", (string)mark["NodeId"]!);
         }

@@ -59,6 +59,7 @@ public sealed class ChangedByteTests : IDisposable
         await StartAsync();
         await CheckpointAsync(times: 3);
         _cluster[1].Start();
+        await _cluster[1].Process.LogsAsync(LogEvent.WaitingToBeAdded);
         Assert.Equal(0, (await SchedctlAsync("cluster", "add", _cluster[1].Membership)).Code);
         await _cluster[1].Process.LogsAsync(LogEvent.CheckpointInstalled);
         await Task.WhenAll(_cluster.Nodes.Select(static node => node.StopAsync()));
@@ -123,6 +124,7 @@ public sealed class ChangedByteTests : IDisposable
 
         await StartAsync();
         _cluster[1].Start();
+        await _cluster[1].Process.LogsAsync(LogEvent.WaitingToBeAdded);
         using var add = new RunningProgram(
             Checkout.Schedctl, ["cluster", "add", _cluster[1].Membership], $"http://{Node.Address}");
         await Eventually.HoldsAsync(HasAlertAsync, "the download's source raises the alert");
