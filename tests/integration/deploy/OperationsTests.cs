@@ -5,6 +5,7 @@ namespace Sched.Tests.Integration.Machines;
 /// <summary>
 /// Runs the procedures in docs/operate with real systemd units and users. Each test leaves three healthy nodes.
 /// </summary>
+[Trait("Category", "Scheduled")]
 public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper output) : IClassFixture<SchedMachines>
 {
     // The backup file name used in the documentation.

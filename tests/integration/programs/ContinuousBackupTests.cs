@@ -73,6 +73,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_gap_and_a_restore_each_start_a_new_range()
     {
         await WriteIndexAsync("before");
@@ -135,6 +136,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_corrupt_base_is_passed_over_by_a_restore_and_repaired_by_the_next_base()
     {
         await WriteIndexAsync("first");

@@ -13,6 +13,7 @@ public sealed class JobRecoveryTests
     private static readonly string LongId = new('x', 128);
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Each_listed_job_is_created_skipped_or_rejected_with_a_reason()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

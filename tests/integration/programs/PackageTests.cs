@@ -53,6 +53,7 @@ public sealed partial class PackageTests(ExternalProjectDir outside, ITestOutput
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task The_tutorial_and_the_testing_guide_lead_to_a_tested_job()
     {
         const string Friend = """<ItemGroup><InternalsVisibleTo Include="Shop.Tests" /></ItemGroup>""";

@@ -25,6 +25,7 @@ public sealed class HostileClientTests
 
     // The checks run concurrently, because each waits for a server timeout.
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Partial_requests_and_unread_responses_time_out_and_are_limited_per_client()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

@@ -180,6 +180,7 @@ public sealed class MemoryExhaustionTests
     });
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public Task Reports_for_nonexistent_leases_do_not_exhaust_memory() =>
         OutlastsAsync(connections: 8, static async client =>
     {
@@ -234,6 +235,7 @@ public sealed class MemoryExhaustionTests
 
     // Each request is 500 KB, and would add 20 MB to the engine.
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Dependents_with_many_dependencies_do_not_exhaust_memory()
     {
         using var cluster = new ScheddCluster(1);

@@ -11,6 +11,7 @@ namespace Sched.Tests.Integration.Server;
 public sealed class SecretTests
 {
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_node_with_a_different_secret_is_rejected_with_a_reason()
     {
         using var cluster = new ScheddCluster(3);

@@ -17,6 +17,7 @@ public sealed class SharedBarrierTests
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Each_reader_gets_a_barrier_that_started_after_its_call()
     {
         using var log = new CountingLog();

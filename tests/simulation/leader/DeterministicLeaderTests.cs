@@ -30,7 +30,7 @@ public sealed class DeterministicLeaderTests
     public void One_seed_gives_the_same_result_twice() => Assert.NotEmpty(RunTwice(seed: 1));
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Scheduled")]
     public void A_thousand_seeds_give_the_same_result_twice()
     {
         var unseen = RareEvents.ToList();

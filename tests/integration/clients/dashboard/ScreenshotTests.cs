@@ -20,6 +20,7 @@ IClassFixture<Browser>
         [("light", ColorScheme.Light, 1280), ("dark", ColorScheme.Dark, 1280), ("narrow", ColorScheme.Light, 380)];
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Each_page_renders_in_light_dark_and_narrow_mode()
     {
         var page = Environment.GetEnvironmentVariable("SCREENSHOTS_OF") is { } address

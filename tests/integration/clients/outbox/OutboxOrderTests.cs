@@ -23,6 +23,7 @@ public sealed class OutboxOrderTests(PostgreSqlServer server, ITestOutputHelper 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Each_key_ends_in_the_state_of_its_last_committed_operation()
     {
         var connectionString = await server.CreateDatabaseAsync();

@@ -15,6 +15,7 @@ public sealed class LargeChangeTests
     private const int SchedulesPerPut = 60;
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task One_request_changes_the_priority_of_a_thousand_large_schedules()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

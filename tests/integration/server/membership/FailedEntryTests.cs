@@ -28,6 +28,7 @@ public sealed class FailedEntryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Scheduled")]
     public async Task A_node_that_alone_fails_an_entry_installs_a_peers_checkpoint(bool isLeader)
     {
         await using var cluster = await PoisonedCluster.StartAsync(3, static node => node.Name == "n1");

@@ -45,6 +45,7 @@ public sealed class ChangedByteTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task Verify_finds_a_change_in_every_file_after_checkpoints_a_download_a_backup_and_a_restore()
     {
         await BootstrapAsync();

@@ -10,6 +10,7 @@ namespace Sched.Tests.Integration.Server;
 public sealed class HungDiskTests
 {
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task A_leader_with_a_hung_disk_transfers_leadership_and_clients_fail_over()
     {
         using var cluster = await ScheddCluster.StartAsync(3);
