@@ -26,9 +26,9 @@ public sealed record SchedClientOptions
     }
 
     /// <summary>
-    /// A file containing the API token. It is reread every 5 s, so the token can be rotated without a restart. While
-    /// the file is unreadable or empty, the previous token is used. Default: <c>SCHED_TOKEN_FILE</c>, unless
-    /// <see cref="Token"/> is set.
+    /// A file containing the API token. It is reread every 5 s, so the token can be rotated without a restart. If the
+    /// file becomes unreadable or empty, the previous token is used for a minute. Default: <c>SCHED_TOKEN_FILE</c>,
+    /// unless <see cref="Token"/> is set.
     /// </summary>
     public string? TokenFile
     {

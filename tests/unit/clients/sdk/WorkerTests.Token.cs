@@ -43,6 +43,28 @@ public sealed partial class WorkerTests
     }
 
     [Fact]
+    public void A_worker_fails_if_its_token_file_stays_unreadable_for_a_minute()
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, "old");
+        var worker = RunWithTokenFile(file, []);
+        var stream = _cluster.NextStream();
+        stream.Welcome();
+        File.Delete(file);
+        stream = ReconnectAfterReread(stream);
+
+        stream.AcknowledgesKeepAlives = true;
+        Pass(60);
+        stream.Break(FakeCluster.Error(StatusCode.Unavailable, ""));
+        _time.AdvanceUntil(_pump, () => worker.IsCompleted || _cluster.HasStream);
+
+        Assert.False(_cluster.HasStream);
+        var error = Assert.Throws<SchedException>(() => _pump.Run(worker));
+        Assert.Equal(ErrorCode.Unauthenticated, error.Code);
+        Assert.Contains(file, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_worker_whose_token_file_does_not_exist_fails()
     {
         var worker = RunWithTokenFile(Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()), []);

@@ -5,14 +5,17 @@ namespace Sched.Sdk.Internal;
 
 /// <summary>
 /// Sends the API token with each request. A token file is reread every few seconds, so that the token can be rotated
-/// without a restart. While a rotation leaves the file unreadable or empty, the previous token is used.
+/// without a restart. While a rotation leaves the file unreadable or empty, the previous token is used, but only
+/// for a minute, so that a file with the wrong permissions is reported.
 /// </summary>
 internal sealed class TokenSource(string? token, string? file, TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(1);
 
     private string? _token = token;
     private long? _readAt;
+    private long? _missingSince;
 
     public CallInvoker AddTo(CallInvoker invoker) => string.IsNullOrEmpty(_token) && file is null
         ? invoker
@@ -37,11 +40,15 @@ internal sealed class TokenSource(string? token, string? file, TimeProvider time
 
         try
         {
-            _token = File.ReadAllText(file).Trim() is { Length: > 0 } current ? current : _token;
+            var current = File.ReadAllText(file).Trim();
+            if (current.Length > 0 || !TryKeepPrevious())
+            {
+                (_token, _missingSince) = (current, null);
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            if (_readAt is null)
+            if (!TryKeepPrevious())
             {
                 throw new RpcException(new Status(
                     StatusCode.Unauthenticated, $"The token in '{file}' cannot be read: {e.Message}"));
@@ -51,4 +58,8 @@ internal sealed class TokenSource(string? token, string? file, TimeProvider time
         _readAt = time.GetTimestamp();
         return _token;
     }
+
+    // The first call since the file last had a token starts the grace period.
+    private bool TryKeepPrevious() => _readAt is not null && !string.IsNullOrEmpty(_token)
+        && time.GetElapsedTime(_missingSince ??= time.GetTimestamp()) < GracePeriod;
 }
