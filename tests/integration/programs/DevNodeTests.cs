@@ -52,10 +52,9 @@ public sealed class DevNodeTests : IDisposable
         Assert.Empty(LogEvent.DevNodeStarted.MessagesIn((await shop.EndAsync()).Out));
     }
 
-    private RunningProgram Start(string environment) => new(
-        Checkout.Shop,
-        ["--urls", "http://127.0.0.1:0", "--Sched:DevPort", _port.ToString(CultureInfo.InvariantCulture)],
-        environment: [("ASPNETCORE_ENVIRONMENT", environment), ("XDG_DATA_HOME", _data)]);
+    private RunningProgram Start(string environment) => ShopProgram.Start(
+        ["--Sched:DevPort", _port.ToString(CultureInfo.InvariantCulture)],
+        ("ASPNETCORE_ENVIRONMENT", environment), ("XDG_DATA_HOME", _data));
 
     /// <summary>Places an order and waits until one of the applications has sent the email.</summary>
     private async Task<string> OrderAsync(RunningProgram shop, int order)

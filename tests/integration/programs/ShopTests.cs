@@ -53,8 +53,7 @@ public sealed class ShopTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(0, (await shop.EndAsync()).ExitCode);
     }
 
-    private static RunningProgram Start(string endpoint) =>
-        new(Checkout.Shop, ["--urls", "http://127.0.0.1:0", "--Sched:Endpoints", endpoint]);
+    private static RunningProgram Start(string endpoint) => ShopProgram.Start(["--Sched:Endpoints", endpoint]);
 
     private static async Task<Uri> AddressOfAsync(RunningProgram shop) =>
         new(await shop.WaitForOutputAfterAsync("Now listening on: "));

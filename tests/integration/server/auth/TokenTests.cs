@@ -3,8 +3,8 @@ using System.Net.Http.Json;
 using System.Text;
 using Google.Protobuf.WellKnownTypes;
 using Sched.Sdk;
+using Sched.Tests.Integration.Programs;
 using Sched.Tests.Integration.Raft;
-using Sched.Tests.Nodes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Access;
@@ -538,16 +538,14 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
     public async Task A_Sched_Hosting_application_needs_only_the_app_role()
     {
         var secret = await cluster.TokenAsync("shop-program", V1.Role.App);
-        using var shop = new RunningProgram(
-            Checkout.Shop,
-            ["--urls", "http://127.0.0.1:0", "--Sched:Endpoints", $"http://{cluster.Nodes[0].Address}"],
-            environment: [("Sched__Token", secret)]);
+        using var shop = ShopProgram.Start(
+            ["--Sched:Endpoints", $"http://{cluster.Nodes[0].Address}"], ("Sched__Token", secret));
         using var client =
             new HttpClient { BaseAddress = new Uri(await shop.WaitForOutputAfterAsync("Now listening on: ")) };
 
         using var answer = await client.PostAsJsonAsync("/orders", new { order = 7, mail = "anna@example.org" }, Stop);
 
-        Assert.True(answer.IsSuccessStatusCode);
+        Assert.True(answer.IsSuccessStatusCode, shop.Text);
         await shop.WaitForOutputAsync("To anna@example.org: Thank you for order 7.");
         using var admin = cluster.Admin.InNamespace(AuthCluster.Shop);
         await Eventually.HoldsAsync(
