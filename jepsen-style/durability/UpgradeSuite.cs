@@ -206,6 +206,7 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
         manager.Bind(new UnixDomainSocketEndPoint(path));
         node.Environment["NOTIFY_SOCKET"] = path;
         node.Start(program);
+        node.Environment.Remove("NOTIFY_SOCKET");
         await manager.ReceiveAsync(new byte[64]).WaitAsync(Timeout);
     }
 }

@@ -15,7 +15,7 @@ internal static class RestartLatency
         var times = new List<long>();
         foreach (var run in histories.All)
         {
-            foreach (var lease in run.Remembered?.Where(HasVanished) ?? [])
+            foreach (var lease in run.Stored?.History.Where(HasVanished) ?? [])
             {
                 // Leases that had expired before the worker died do not count.
                 if (deathsUs.TryGetValue(lease.Worker, out var deathUs)

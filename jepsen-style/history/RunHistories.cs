@@ -29,7 +29,7 @@ internal sealed class RunHistories
     /// <summary>Adds a job as read from the cluster.</summary>
     public void Add(JobInfo job)
     {
-        Of(job.Id).Remembered = job.History;
+        Of(job.Id).Stored = job;
         if (job.State == JobState.Succeeded)
         {
             Add(new RunAcked(job.Id, job.FencingToken, AckResponse.ReadBack));

@@ -20,8 +20,8 @@ internal sealed class RunHistory(string job)
 
     public IReadOnlyList<RunStarted> Starts => _starts;
 
-    /// <summary>The job's earlier attempts as stored in the cluster; null if they were not read.</summary>
-    public IReadOnlyList<JobAttempt>? Remembered { get; set; }
+    /// <summary>The job as stored in the cluster; null if it was not read.</summary>
+    public JobInfo? Stored { get; set; }
 
     /// <summary>
     /// Whether a handler succeeded and its ack was accepted. If the worker died before the ack response, this is
@@ -54,12 +54,12 @@ internal sealed class RunHistory(string job)
 
     /// <summary>
     /// Returns whether the job ran twice without the cluster recording it: two success acks were accepted, two handlers
-    /// shared a fencing token, or a start does not match the job's attempts.
+    /// shared a fencing token, a start does not match the job's attempts, or a rerun after a lost lease is not flagged.
     /// </summary>
     public bool IsSilentDouble() =>
         _accepted.Count + _readBack.Except(_accepted).Count() > 1
         || _starts.DistinctBy(start => start.Token).Count() < _starts.Count
-        || !(Remembered is null ? IsInOrder() : IsRemembered(Remembered));
+        || !(Stored is null ? IsInOrder() : IsRemembered(Stored.History) && IsFlaggedIfRerun(Stored));
 
     /// <summary>
     /// Returns the first start whose fencing token is larger than the given one, or null if there is none.
@@ -93,11 +93,12 @@ internal sealed class RunHistory(string job)
     }
 
     // Checks the handler starts against the attempts stored in the cluster. Every start except the last must have a
-    // stored attempt, and attempt numbers may advance only after a failure, timeout or lost worker.
+    // stored attempt, and each earlier lease that was not a free return must have advanced the attempt number. No job
+    // of a demo loses enough leases to exceed the limit on free returns.
     private bool IsRemembered(IReadOnlyList<JobAttempt> leases) => _starts.All(start =>
         (NextStart(start.Token) is null || leases.Any(lease => lease.FencingToken == start.Token))
-        && start.Attempt == 1 + leases.Count(lease => lease.FencingToken < start.Token && IsSpent(lease)));
+        && start.Attempt == 1 + leases.Count(lease => lease.FencingToken < start.Token && !lease.IsFreeReturn));
 
-    private static bool IsSpent(JobAttempt lease) =>
-        lease.Outcome is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
+    private bool IsFlaggedIfRerun(JobInfo stored) => stored.MayHaveRunTwice || !stored.History.Any(lease =>
+        lease.Outcome == AttemptOutcome.WorkerLost && NextStart(lease.FencingToken) is not null);
 }

@@ -53,6 +53,40 @@ public sealed class RememberedLeaseTests
         Assert.Equal(1, Check().SilentDoubles);
     }
 
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 1)]
+    public void A_lease_that_was_lost_before_its_start_report_uses_no_attempt(int attempt, int silentDoubles)
+    {
+        Start(token: 1, attempt: 1);
+        Start(token: 5, attempt);
+        Remember(Lease(1, AttemptOutcome.WorkerLost, noStartReported: true));
+
+        Assert.Equal(silentDoubles, Check().SilentDoubles);
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public void A_rerun_after_a_lost_lease_without_the_flag_is_a_silent_double(bool noStartReported, int attempt)
+    {
+        Start(token: 1, attempt: 1);
+        Start(token: 5, attempt);
+        Remember(mayHaveRunTwice: false, Lease(1, AttemptOutcome.WorkerLost, noStartReported: noStartReported));
+
+        Assert.Equal(1, Check().SilentDoubles);
+    }
+
+    [Fact]
+    public void A_retry_after_a_failure_needs_no_flag()
+    {
+        Start(token: 1, attempt: 1);
+        Start(token: 5, attempt: 2);
+        Remember(mayHaveRunTwice: false, Lease(1, AttemptOutcome.Failed));
+
+        Assert.True(Check().Holds);
+    }
+
     [Fact]
     public void A_success_with_a_different_token_than_in_the_history_is_a_silent_double()
     {
@@ -86,16 +120,24 @@ public sealed class RememberedLeaseTests
 
     private static Dictionary<string, long> Deaths() => new() { ["dead"] = DiedUs };
 
-    private static JobAttempt Lease(long token, AttemptOutcome end, string worker = "dead") =>
-        new(new V1.Attempt { FencingToken = token, Outcome = (V1.AttemptOutcome)end, Worker = worker });
+    private static JobAttempt Lease(
+        long token, AttemptOutcome end, string worker = "dead", bool noStartReported = false) => new(new V1.Attempt
+        {
+            FencingToken = token,
+            Outcome = (V1.AttemptOutcome)end,
+            Worker = worker,
+            NoStartReported = noStartReported,
+        });
 
     private HistoryCheckResult Check() => HistoryCheckResult.Of(_histories, []);
 
     private void Start(long token, int attempt, long wallUs = DiedUs) =>
         _histories.Add(new RunStarted("a", token, attempt, wallUs));
 
+    private void Remember(params JobAttempt[] leases) => Remember(mayHaveRunTwice: true, leases);
+
     // Records a job with the given lease history, whose last attempt succeeded.
-    private void Remember(params JobAttempt[] leases)
+    private void Remember(bool mayHaveRunTwice, params JobAttempt[] leases)
     {
         const long Last = 5;
         _histories.Add(new RequestedJob("a", 0, Acknowledged: true));
@@ -105,6 +147,7 @@ public sealed class RememberedLeaseTests
             Spec = new V1.JobSpec { Id = "a" },
             State = V1.JobState.Succeeded,
             FencingToken = Last,
+            MayHaveRunTwice = mayHaveRunTwice,
             History = { leases.Select(static lease => lease.Proto) },
         }));
     }
