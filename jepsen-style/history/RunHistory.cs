@@ -54,7 +54,8 @@ internal sealed class RunHistory(string job)
 
     /// <summary>
     /// Returns whether the job ran twice without the cluster recording it: two success acks were accepted, two handlers
-    /// shared a fencing token, a start does not match the job's attempts, or a rerun after a lost lease is not flagged.
+    /// shared a fencing token, a start does not match the job's attempts, or a rerun after a lost or interrupted lease
+    /// is not flagged.
     /// </summary>
     public bool IsSilentDouble() =>
         _accepted.Count + _readBack.Except(_accepted).Count() > 1
@@ -93,12 +94,17 @@ internal sealed class RunHistory(string job)
     }
 
     // Checks the handler starts against the attempts stored in the cluster. Every start except the last must have a
-    // stored attempt, and each earlier lease that was not a free return must have advanced the attempt number. No job
-    // of a demo loses enough leases to exceed the limit on free returns.
+    // stored attempt, and each earlier lease that was not a free return must have advanced the attempt number. This
+    // assumes that the job has fewer than ten earlier leases and that no worker is quarantined, as in every demo.
     private bool IsRemembered(IReadOnlyList<JobAttempt> leases) => _starts.All(start =>
         (NextStart(start.Token) is null || leases.Any(lease => lease.FencingToken == start.Token))
         && start.Attempt == 1 + leases.Count(lease => lease.FencingToken < start.Token && !lease.IsFreeReturn));
 
-    private bool IsFlaggedIfRerun(JobInfo stored) => stored.MayHaveRunTwice || !stored.History.Any(lease =>
-        lease.Outcome == AttemptOutcome.WorkerLost && NextStart(lease.FencingToken) is not null);
+    private bool IsFlaggedIfRerun(JobInfo stored) => stored.MayHaveRunTwice
+        || !stored.History.Any(lease => IsLostOrInterrupted(lease) && NextStart(lease.FencingToken) is not null);
+
+    // A timeout that the worker reports needs no flag, but no handler of a demo reaches its run timeout.
+    private bool IsLostOrInterrupted(JobAttempt lease) =>
+        lease.Outcome is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut
+        || (lease.Outcome == AttemptOutcome.Released && _starts.Exists(start => start.Token == lease.FencingToken));
 }

@@ -66,15 +66,27 @@ public sealed class RememberedLeaseTests
     }
 
     [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 2)]
-    public void A_rerun_after_a_lost_lease_without_the_flag_is_a_silent_double(bool noStartReported, int attempt)
+    [InlineData(AttemptOutcome.WorkerLost, true, 1)]
+    [InlineData(AttemptOutcome.WorkerLost, false, 2)]
+    [InlineData(AttemptOutcome.TimedOut, false, 2)]
+    [InlineData(AttemptOutcome.Released, false, 1)]
+    public void A_rerun_after_a_lost_or_interrupted_lease_without_the_flag_is_a_silent_double(
+        AttemptOutcome end, bool noStartReported, int attempt)
     {
         Start(token: 1, attempt: 1);
         Start(token: 5, attempt);
-        Remember(mayHaveRunTwice: false, Lease(1, AttemptOutcome.WorkerLost, noStartReported: noStartReported));
+        Remember(mayHaveRunTwice: false, Lease(1, end, noStartReported: noStartReported));
 
         Assert.Equal(1, Check().SilentDoubles);
+    }
+
+    [Fact]
+    public void A_start_after_the_release_of_a_prefetched_job_needs_no_flag()
+    {
+        Start(token: 5, attempt: 1);
+        Remember(mayHaveRunTwice: false, Lease(1, AttemptOutcome.Released));
+
+        Assert.True(Check().Holds);
     }
 
     [Fact]
