@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Microsoft.Extensions.Logging;
 
@@ -6,17 +5,11 @@ namespace Sched.Raft;
 
 /// <summary>
 /// Starts an election as soon as the leader's process exits. The leader's OS then closes its connections and refuses
-/// new ones, so followers notice within a millisecond instead of waiting for a heartbeat timeout. A false detection is
-/// harmless: if the leader is still alive, its next message cancels the election.
+/// new ones, so followers usually notice within a millisecond instead of waiting for a heartbeat timeout. A false
+/// detection is harmless: if the leader is still alive, its next message cancels the election.
 /// </summary>
 internal sealed partial class LeaderLossDetector
 {
-    // The maximum number of connection probes. An exiting process closes its sockets one by one, so its port may
-    // briefly still accept connections.
-    private const int MaxPortProbes = 4;
-    private static readonly TimeSpan PortProbeInterval = TimeSpan.FromMilliseconds(3);
-    private static readonly TimeSpan PortProbeTimeout = TimeSpan.FromMilliseconds(50);
-
     private const int FirstCampaignDelayMs = 25;
     private const int CampaignsPerMember = 2;
 
@@ -57,10 +50,12 @@ internal sealed partial class LeaderLossDetector
     /// Starts an early election if the given node is the leader and its process has exited. Call this when the last
     /// connection from a node closes.
     /// </summary>
-    public async Task ElectIfLeaderExitedAsync(string nodeId)
+    /// <param name="peer">The node, with its current address. The library's copy has its first address.</param>
+    public async Task ElectIfLeaderExitedAsync(ClusterMember peer, CancellationToken token)
     {
+        var nodeId = peer.NodeId;
         if (_cluster.Leader is not { IsRemote: true, EndPoint: ClusterMember leader } || leader.NodeId != nodeId
-            || !await IsPortClosedAsync(leader).ConfigureAwait(false)
+            || !await PortProbe.IsClosedAsync(peer.RaftEndPoint, token).ConfigureAwait(false)
             || _cluster.Leader?.EndPoint is not ClusterMember current || current.NodeId != nodeId)
         {
             return;
@@ -84,7 +79,7 @@ internal sealed partial class LeaderLossDetector
         _timeouts.SetFastElectionTimeout(rank == 0 ? _fastTimeoutMs : DotNextTimeouts.ImmediateMs);
         await Task.Delay(FirstCampaignDelayMs + _fastTimeoutMs, CancellationToken.None).ConfigureAwait(false);
         _timeouts.SetFastElectionTimeout(_fastTimeoutMs);
-        await Task.Delay(FastElectionPeriod, _options.TimeProvider).ConfigureAwait(false);
+        await Task.Delay(FastElectionPeriod, _options.TimeProvider, CancellationToken.None).ConfigureAwait(false);
         EndFastElection();
     }
 
@@ -95,31 +90,6 @@ internal sealed partial class LeaderLossDetector
             // Run on another thread, because the library holds its lock while it calls this method.
             _ = Task.Run(_timeouts.RestartElectionTimerAsync);
         }
-    }
-
-    private static async Task<bool> IsPortClosedAsync(ClusterMember member)
-    {
-        for (var probe = 0; probe < MaxPortProbes; probe++)
-        {
-            try
-            {
-                using var deadline = new CancellationTokenSource(PortProbeTimeout);
-                using var socket = new Socket(member.RaftEndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                await socket.ConnectAsync(member.RaftEndPoint, deadline.Token).ConfigureAwait(false);
-            }
-            catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
-            {
-                return true;
-            }
-            catch (Exception e) when (e is SocketException or OperationCanceledException)
-            {
-                return false;
-            }
-
-            await Task.Delay(PortProbeInterval).ConfigureAwait(false);
-        }
-
-        return false;
     }
 
     private static partial class Log

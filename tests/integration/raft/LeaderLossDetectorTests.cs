@@ -30,6 +30,27 @@ public sealed class LeaderLossDetectorTests
     }
 
     [Fact]
+    public async Task A_leader_that_exits_at_a_new_address_is_replaced_without_a_timeout()
+    {
+        // The relay keeps accepting connections at the leader's old address.
+        await using var cluster = TestCluster.Create();
+        var relays = await StartBehindRelaysAsync(cluster);
+        await cluster.AppendAsync(10);
+        await cluster.AgreeAsync();
+        await BePatientAsync(cluster);
+        var leader = await cluster.LeaderAsync();
+        var moved = TestCluster.Member(leader.Self.Name, leader.NodeId, leader.ListenAt!.Port);
+        await Task.WhenAll(cluster.Followers.Select(node => node.Node.UpdateMemberAddressAsync(moved)));
+        var begun = TimeProvider.System.GetTimestamp();
+
+        await leader.StopAsync();
+        await cluster.LeaderAsync();
+
+        Assert.InRange(TimeProvider.System.GetElapsedTime(begun), TimeSpan.Zero, Soon);
+        Array.ForEach(relays, static relay => relay.Dispose());
+    }
+
+    [Fact]
     public async Task A_suspended_member_keeps_its_immediate_timeout_while_an_exited_leader_is_replaced()
     {
         await using var cluster = await TestCluster.StartAsync();
@@ -49,12 +70,7 @@ public sealed class LeaderLossDetectorTests
     public async Task A_firewalled_follower_does_not_depose_the_leader()
     {
         await using var cluster = TestCluster.Create();
-        var relays = cluster.Nodes.Select(static node =>
-        {
-            node.ListenAt = new IPEndPoint(IPAddress.Loopback, Ports.Hold());
-            return new Relay(node.Self.RaftEndPoint, node.ListenAt);
-        }).ToArray();
-        await Task.WhenAll(cluster.Nodes.Select(static node => node.StartAsync()));
+        var relays = await StartBehindRelaysAsync(cluster);
         var leader = await cluster.LeaderAsync();
         await cluster.AppendAsync(10);
         var term = leader.Node.LeaderTerm;
@@ -71,6 +87,17 @@ public sealed class LeaderLossDetectorTests
         await Eventually.Holds(
             () => follower.Node.LeaderName == leader.Self.Name, "the follower knows its leader again");
         Array.ForEach([.. relays.Where(relay => relay != rejecting)], static relay => relay.Dispose());
+    }
+
+    private static async Task<Relay[]> StartBehindRelaysAsync(TestCluster cluster)
+    {
+        var relays = cluster.Nodes.Select(static node =>
+        {
+            node.ListenAt = new IPEndPoint(IPAddress.Loopback, Ports.Hold());
+            return new Relay(node.Self.RaftEndPoint, node.ListenAt);
+        }).ToArray();
+        await Task.WhenAll(cluster.Nodes.Select(static node => node.StartAsync()));
+        return relays;
     }
 
     private static async Task BePatientAsync(TestCluster cluster)
