@@ -132,7 +132,7 @@ export class Transport {
         }
 
         if (!deadline.allowsRetry || (!idempotent && mayHaveApplied(error))) throw error;
-        await backOff(failures, signal, deadline);
+        await backOff(failures, signal, deadline, this.#countNodesAfter(error));
         if (!deadline.allowsRetry) throw error;
       }
     }
@@ -143,6 +143,7 @@ export class Transport {
     while (Transport.standIn) yield Transport.standIn(this, "GET", path) as T;
     for (let failures = 0; ; failures++) {
       const [endpoint, headers] = [this.endpoints.choose(), { ...this.#headers(), accept: "text/event-stream" }];
+      let nodes = 1;
       try {
         const response = await this.#send(endpoint, path, { method: "GET", headers, timeout: STREAM_IDLE_MS, signal });
         if (response.statusCode !== 200) await read(endpoint, response);
@@ -152,11 +153,16 @@ export class Transport {
           yield JSON.parse(data);
         }
       } catch (cause) {
-        this.#transientError(endpoint, cause, signal);
+        nodes = this.#countNodesAfter(this.#transientError(endpoint, cause, signal));
       }
 
-      await backOff(failures, signal);
+      await backOff(failures, signal, undefined, nodes);
     }
+  }
+
+  // The nodes that share the longest delay. An overloaded cluster counts as one, because all forward to one leader.
+  #countNodesAfter(error: SchedError): number {
+    return error.code === UNAVAILABLE ? this.endpoints.urls.length : 1;
   }
 
   // Creates the ordered queues before a job, batch or schedule can create them unordered.
@@ -229,9 +235,12 @@ export class Transport {
   }
 }
 
-/** Waits before a retry: about 100 ms at first, and up to 2 s after many failures, but not beyond the deadline. */
-export async function backOff(failures: number, signal?: AbortSignal, deadline?: Deadline): Promise<void> {
-  const delayMs = Math.min(2_000, 100 * 1.3 ** failures) * (0.5 + Math.random() / 2);
+/**
+ * Waits before a retry: about 100 ms at first, and up to 2 s after many failures, but not beyond the deadline. If the
+ * retries take turns on several nodes, these share the 2 s, so that a node that is down does not add as much again.
+ */
+export async function backOff(failures: number, signal?: AbortSignal, deadline?: Deadline, nodes = 1): Promise<void> {
+  const delayMs = Math.min(2_000 / nodes, 100 * 1.3 ** failures) * (0.5 + Math.random() / 2);
   const remainingMs = Math.max(0, (deadline?.retryUntil ?? Infinity) - performance.now());
   await sleep(Math.min(delayMs, remainingMs), undefined, { signal }).catch(() => signal?.throwIfAborted());
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { it } from "node:test";
 import { Sched } from "schedclient";
-import { connect, type Json, proxy } from "./support.js";
+import { connect, type Json, NODE_URL, proxy } from "./support.js";
 
 // Well below the 15 s that one attempt may take, and generous for a slow machine.
 const BOUND = { timeout: 12_000 };
@@ -124,5 +124,18 @@ for (const [reason, expectedRequests] of Object.entries({ NO_LEADER: 2, STOPPING
     await Promise.allSettled([new Sched({ endpoints: [url] }).call("POST", "/v1/jobs:requeue", { ids: ["a"] })]);
 
     assert.equal(requests, expectedRequests);
+  });
+}
+
+for (const kind of ["call", "watch"]) {
+  it(`a ${kind} soon reaches the only node that is up`, { timeout: 30_000 }, async (t) => {
+    const { sched, client } = await connect();
+    await (await sched.submit("t", null, { id: "j", delay: "1h" })).cancel();
+
+    // A whole delay before each of these nodes would add up to two minutes.
+    const far = client({ endpoints: [...Array(100).fill("http://127.0.0.1:1"), NODE_URL] });
+    const info = kind === "call" ? await far.get("j") : (await far.watch("j", { signal: t.signal }).next()).value;
+
+    assert.equal(info?.id, "j");
   });
 }

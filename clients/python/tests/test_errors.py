@@ -78,3 +78,15 @@ async def test_a_stalled_response_is_retried_on_a_new_connection(stage: str, mon
 
     assert result == {"revision": 1}
     assert connections[0] is not connections[-1]
+
+
+@pytest.mark.parametrize("is_watch", [False, True])
+async def test_the_only_node_that_is_up_is_soon_reached(sched: AsyncSched, url: str, name: str, is_watch: bool) -> None:
+    await (await sched.submit("t", id=name, delay="1h")).cancel()
+
+    # A whole delay before each of these nodes would add up to a minute.
+    client = AsyncSched([*["http://127.0.0.1:1"] * 100, url])
+    async with asyncio.timeout(20):
+        jobs = [job async for job in client.watch(name)] if is_watch else [await client.get(name)]
+
+    assert [job.id for job in jobs] == [name]

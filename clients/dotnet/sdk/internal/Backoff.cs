@@ -11,9 +11,13 @@ internal sealed class Backoff(Func<ulong> random)
     private const int MaxDoublings = 6;
     private int _failures;
 
-    public TimeSpan Next()
+    /// <param name="endpoints">
+    /// How many endpoints the retries take turns on. They share the longest delay, so that a node that is down does not
+    /// keep the caller from the others for another second.
+    /// </param>
+    public TimeSpan Next(int endpoints = 1)
     {
-        var range = Math.Min(LongestMs, FirstMs * (1 << Math.Min(_failures, MaxDoublings)));
+        var range = Math.Min(LongestMs / endpoints, FirstMs * (1 << Math.Min(_failures, MaxDoublings)));
         _failures++;
         var share = (random() >> 11) * (1.0 / (1UL << 53));
         return TimeSpan.FromMilliseconds(range * (0.5 + (share / 2)));

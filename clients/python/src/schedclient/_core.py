@@ -190,6 +190,7 @@ class Core:
         """Streams a job or batch until it has finished, and reconnects after transient errors."""
         failures = 0
         while True:
+            failure = None
             try:
                 async with contextlib.aclosing(self.transport.events(f"{path}:watch")) as events:
                     async for event in events:
@@ -200,7 +201,8 @@ class Core:
             except SchedError as error:
                 if not error.transient:
                     raise
-            await back_off(failures)
+                failure = error
+            await self.transport.back_off_after(failure, failures)
             failures += 1
 
     def _apply_middleware(self, job: PreparedJob[Any]) -> PreparedJob[Any]:

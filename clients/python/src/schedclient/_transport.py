@@ -71,9 +71,13 @@ def segment(name: str) -> str:
     return quote(name, safe="")
 
 
-async def back_off(failures: int, deadline: float = math.inf) -> bool:
-    """Waits before a retry, but not beyond the deadline. Returns whether time is left."""
-    delay: float = min(0.05 * 2 ** min(failures, 5), 1) * random.uniform(0.5, 1)
+async def back_off(failures: int, deadline: float = math.inf, nodes: int = 1) -> bool:
+    """Waits before a retry, but not beyond the deadline. Returns whether time is left.
+
+    If the retries take turns on several nodes, these share the longest delay of one second. So a node that is down does
+    not keep the caller from the others for another second.
+    """
+    delay: float = min(0.05 * 2 ** min(failures, 5), 1 / nodes) * random.uniform(0.5, 1)
     left = deadline - time.monotonic()
     await asyncio.sleep(min(delay, left))
     return delay < left
@@ -182,10 +186,14 @@ class Transport:
                     raise SchedError(message, error.reason, error.metadata, error.code) from error
                 if previous is not None and isinstance(error.__cause__, TimeoutError) and time.monotonic() >= deadline:
                     raise previous from previous.__cause__  # It explains more than the attempt that was cut short.
-                if not await back_off(failures, deadline) or not may_retry():
+                if not await self.back_off_after(error, failures, deadline) or not may_retry():
                     raise
                 previous = error
             failures += 1
+
+    async def back_off_after(self, error: SchedError | None, failures: int, deadline: float = math.inf) -> bool:
+        """Like ``back_off``. An overloaded cluster gets the whole delay, because all nodes forward to one leader."""
+        return await back_off(failures, deadline, len(self._nodes) if error and error.code == UNAVAILABLE else 1)
 
     async def events(self, path: str) -> AsyncGenerator[Json, None]:
         """Yields the server-sent events of one request. The caller reconnects after a transient error."""

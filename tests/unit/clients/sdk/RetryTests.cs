@@ -11,6 +11,8 @@ namespace Sched.Tests.Sdk;
 /// <summary>Tests which node a call retries on and when it gives up.</summary>
 public sealed class RetryTests
 {
+    private static readonly string[] ManyEndpoints = [.. Enumerable.Range(1, 10).Select(port => $"http://node:{port}")];
+
     private readonly PumpedScheduler _pump = new();
     private readonly FakeTimeProvider _time = new();
     private readonly FakeCluster _cluster;
@@ -48,6 +50,48 @@ public sealed class RetryTests
         AdvanceUntil(() => _cluster.HasCall);
         _cluster.NextCall().Answer.SetResult(new Cluster { Name = "c" });
         Assert.Equal("c", _pump.Run(get).Name);
+    }
+
+    [Theory]
+    [InlineData("get")]
+    [InlineData("wait")]
+    [InlineData("watch")]
+    public void A_call_tries_every_endpoint_within_a_second(string kind)
+    {
+        var finished = new Job { Spec = new JobSpec { Id = "a" }, State = V1.JobState.Succeeded };
+        _cluster.Serve = call =>
+            call.Endpoint == ManyEndpoints[^1] ? finished : throw FakeCluster.Error(StatusCode.Unavailable, "");
+        using var client = NewClient(endpoints: ManyEndpoints);
+        var began = _time.GetUtcNow();
+
+        _ = Task.Factory.StartNew(CallAsync, Cancelled, TaskCreationOptions.None, _pump);
+        AdvanceUntil(() => _cluster.Endpoints.Contains(ManyEndpoints[^1]));
+
+        Assert.InRange(_time.GetUtcNow() - began, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+
+        Task CallAsync() => kind switch
+        {
+            "get" => client.GetAsync("a", Cancelled),
+            "wait" => client.WaitAsync("a", Cancelled),
+            _ => client.WatchAsync("a", Cancelled).GetAsyncEnumerator(Cancelled).MoveNextAsync().AsTask(),
+        };
+    }
+
+    [Fact]
+    public void More_endpoints_do_not_make_a_call_retry_an_overloaded_node_more_often()
+    {
+        _cluster.Serve = _ => throw FakeCluster.Error(StatusCode.ResourceExhausted, ErrorReasons.Overloaded);
+
+        Assert.Equal(CountAttempts(ManyEndpoints[..1]), CountAttempts(ManyEndpoints));
+
+        int CountAttempts(string[] endpoints)
+        {
+            _cluster.Endpoints.Clear();
+            using var client = NewClient(endpoints: endpoints);
+            var get = client.Admin.GetClusterAsync(Cancelled);
+            AdvanceUntil(() => get.IsFaulted);
+            return _cluster.Endpoints.Count;
+        }
     }
 
     [Fact]
@@ -259,14 +303,15 @@ public sealed class RetryTests
 
     private void AdvanceUntil(Func<bool> holds) => _time.AdvanceUntil(_pump, holds);
 
-    private SchedClient NewClient(TimeSpan? timeout = null, TimeSpan? connectTimeout = null) => new(new()
-    {
-        ConnectTimeout = connectTimeout,
-        Timeout = timeout ?? TimeSpan.FromSeconds(30),
-        Endpoints = ["http://one:1", "http://two:2"],
-        Connect = _cluster.Connect,
-        TimeProvider = _time,
-        Random = () => 0,
-        Scheduler = _pump,
-    });
+    private SchedClient NewClient(
+        TimeSpan? timeout = null, TimeSpan? connectTimeout = null, string[]? endpoints = null) => new(new()
+        {
+            ConnectTimeout = connectTimeout,
+            Timeout = timeout ?? TimeSpan.FromSeconds(30),
+            Endpoints = endpoints ?? ["http://one:1", "http://two:2"],
+            Connect = _cluster.Connect,
+            TimeProvider = _time,
+            Random = () => 0,
+            Scheduler = _pump,
+        });
 }

@@ -496,6 +496,25 @@ public sealed partial class WorkerTests : IDisposable
     }
 
     [Fact]
+    public void A_worker_tries_every_endpoint_within_a_second()
+    {
+        string[] endpoints = [.. Enumerable.Range(1, 10).Select(port => $"http://node:{port}")];
+        var began = _time.GetUtcNow();
+        var worker = Run(
+            (_, _) => ValueTask.FromResult(JobResult.Success()), options => options with { Endpoints = endpoints });
+
+        var stream = _cluster.NextStream();
+        for (; stream.Endpoint != endpoints[^1]; stream = NextStreamInTime())
+        {
+            stream.Break(FakeCluster.Error(StatusCode.Unavailable, ""));
+        }
+
+        Assert.InRange(_time.GetUtcNow() - began, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        stream.Welcome();
+        Stop(worker, stream);
+    }
+
+    [Fact]
     public void A_worker_that_the_cluster_rejects_fails_with_the_reason()
     {
         var worker = Run((_, _) => ValueTask.FromResult(JobResult.Success()));

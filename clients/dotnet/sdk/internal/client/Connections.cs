@@ -43,6 +43,9 @@ internal sealed class Connections : IDisposable
     /// <summary>The endpoint for the next attempt.</summary>
     public string Current => _hint ?? _endpoints[_position];
 
+    /// <summary>The number of configured endpoints.</summary>
+    public int Count => _endpoints.Count;
+
     /// <summary>Whether <see cref="Current"/> is a leader's address that is not among the endpoints.</summary>
     public bool IsFollowingHint => _hint is not null;
 

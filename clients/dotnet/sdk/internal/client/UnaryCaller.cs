@@ -148,7 +148,8 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                 throw failure;
             }
 
-            await PauseAsync(backoff.Next(), deadline.Start, failure, cancellationToken);
+            var pause = backoff.Next(failure.Code == ErrorCode.Unavailable ? connections.Count : 1);
+            await PauseAsync(pause, deadline.Start, failure, cancellationToken);
         }
     }
 

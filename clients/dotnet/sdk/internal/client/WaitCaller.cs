@@ -61,7 +61,7 @@ internal sealed class WaitCaller(
                     : overloadDeadline ?? caller.NewDeadline();
                 await (overloadDeadline is { } deadline
                     ? caller.PauseAsync(backoff.Next(), deadline, error, cancellationToken)
-                    : Task.Delay(backoff.Next(), time, cancellationToken));
+                    : Task.Delay(backoff.Next(connections.Count), time, cancellationToken));
             }
         }
     }
