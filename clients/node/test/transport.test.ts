@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import { it } from "node:test";
-import { Sched } from "schedclient";
-import { connect, type Json, NODE_URL, proxy } from "./support.js";
+import { Sched, SchedError } from "schedclient";
+import { Transport } from "../dist/transport.js";
+import { connect, deferred, type Json, NODE_URL, proxy, work } from "./support.js";
 
 // Well below the 15 s that one attempt may take, and generous for a slow machine.
 const BOUND = { timeout: 12_000 };
@@ -139,3 +140,20 @@ for (const kind of ["call", "watch"]) {
     assert.equal(info?.id, "j");
   });
 }
+
+it("a worker polls again within a second after the cluster was unavailable", async (t) => {
+  const { sched } = await connect();
+  const [first, { request }] = [deferred<string>(), Transport.prototype];
+  let timer: NodeJS.Timeout | undefined;
+  t.mock.method(Transport.prototype, "request", function (this: Transport, ...args: Parameters<typeof request>) {
+    if (!args[1].endsWith(":poll")) return request.apply(this, args);
+    if (timer) first.resolve("poll");
+    timer ??= setTimeout(first.resolve, 1_000, "timer");
+    return Promise.reject(new SchedError({ code: 14, reason: "NO_LEADER", message: "No." }));
+  });
+  sched.job("t", {}, () => {});
+
+  work(t, sched);
+
+  assert.equal(await first.promise, "poll");
+});

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from schedclient import AsyncSched, Fail, JobContext, JobState, Progress, Snooze, StopReason, current_job
-from schedclient._worker import host, lease, poller
+from schedclient import AsyncSched, Fail, JobContext, JobState, Progress, SchedError, Snooze, StopReason, current_job
+from schedclient._worker import host, lease, poller, settings
 
 from .support import Fault, Proxy, Request, eventually
 
@@ -344,6 +344,29 @@ async def test_a_handler_stops_when_no_heartbeat_has_arrived_for_the_session_ttl
             patch.setitem(vars(worker._settings), "session_ttl", 0.1)
 
             assert await hanging.stopped.get() is StopReason.LEASE_LOST
+
+
+async def test_a_worker_polls_again_promptly_after_the_cluster_was_unavailable(
+    sched: AsyncSched, name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    poll, pauses = poller.QueuePoller._poll, [600]
+
+    async def fail_first(self: poller.QueuePoller) -> Any:
+        # This setting is also the pause after other errors.
+        monkeypatch.setattr(settings, "POLL_SECONDS", pauses[0] if pauses else 1)
+        if pauses:
+            pauses.clear()
+            raise SchedError("No.", "NO_LEADER", code=14)
+        return await poll(self)
+
+    monkeypatch.setattr(poller.QueuePoller, "_poll", fail_first)
+    hanging = Hanging(sched, name)
+    await hanging.job.submit()
+
+    async with sched.worker(shutdown_timeout=0):
+        await asyncio.wait_for(hanging.started.get(), 60)
+
+    assert not pauses
 
 
 async def test_a_blocked_event_loop_is_reported_and_keeps_its_lease(

@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { MAX_JOBS_PER_POLL } from "../contract.js";
 import { Deadline } from "../deadline.js";
-import { messageOf, type StopReason } from "../errors.js";
+import { messageOf, SchedError, type StopReason, UNAVAILABLE } from "../errors.js";
 import { parseOr } from "../json.js";
 import type { WireLease } from "../wire.js";
 import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
@@ -13,6 +13,9 @@ import { keepStateText } from "./step-state.js";
 const WAIT_MS = 2_000;
 const RETRY_MS = 3_000;
 const ERROR_PAUSE_MS = 2_000;
+
+// The transport has retried an unavailable cluster all along, and an election may end at any moment.
+const UNAVAILABLE_PAUSE_MS = 100;
 
 interface PollResponse {
   jobs: WireLease[];
@@ -73,7 +76,8 @@ export class Poller {
       } catch (error) {
         hasUnstartedJobs = false;
         this.#services.logger.error(`Cannot poll queue '${this.#queue}': ${messageOf(error)}`);
-        await sleep(ERROR_PAUSE_MS, undefined, { signal: stopping }).catch(() => {});
+        const ms = error instanceof SchedError && error.code === UNAVAILABLE ? UNAVAILABLE_PAUSE_MS : ERROR_PAUSE_MS;
+        await sleep(ms, undefined, { signal: stopping }).catch(() => {});
       }
     }
   }

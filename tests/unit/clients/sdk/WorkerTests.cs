@@ -495,8 +495,11 @@ public sealed partial class WorkerTests : IDisposable
         Stop(worker, second);
     }
 
-    [Fact]
-    public void A_worker_tries_every_endpoint_within_a_second()
+    [Theory]
+    [InlineData(StatusCode.Unavailable, "", 0, 1)]
+    [InlineData(StatusCode.ResourceExhausted, ErrorReasons.Overloaded, 2, 6)]
+    public void A_worker_tries_every_endpoint_within_a_second_unless_the_cluster_is_overloaded(
+        StatusCode code, string reason, int minSeconds, int maxSeconds)
     {
         string[] endpoints = [.. Enumerable.Range(1, 10).Select(port => $"http://node:{port}")];
         var began = _time.GetUtcNow();
@@ -506,10 +509,10 @@ public sealed partial class WorkerTests : IDisposable
         var stream = _cluster.NextStream();
         for (; stream.Endpoint != endpoints[^1]; stream = NextStreamInTime())
         {
-            stream.Break(FakeCluster.Error(StatusCode.Unavailable, ""));
+            stream.Break(FakeCluster.Error(code, reason));
         }
 
-        Assert.InRange(_time.GetUtcNow() - began, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+        Assert.InRange((_time.GetUtcNow() - began).TotalSeconds, minSeconds, maxSeconds);
         stream.Welcome();
         Stop(worker, stream);
     }

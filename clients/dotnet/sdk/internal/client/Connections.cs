@@ -43,9 +43,6 @@ internal sealed class Connections : IDisposable
     /// <summary>The endpoint for the next attempt.</summary>
     public string Current => _hint ?? _endpoints[_position];
 
-    /// <summary>The number of configured endpoints.</summary>
-    public int Count => _endpoints.Count;
-
     /// <summary>Whether <see cref="Current"/> is a leader's address that is not among the endpoints.</summary>
     public bool IsFollowingHint => _hint is not null;
 
@@ -65,6 +62,14 @@ internal sealed class Connections : IDisposable
             return invoker;
         }
     }
+
+    /// <summary>
+    /// Returns how many endpoints share the longest <see cref="Backoff"/> after a failure. Unless a node was
+    /// unavailable it is one, because all nodes forward to the same leader.
+    /// </summary>
+    /// <param name="failure">Null if a node ended a stream without an error.</param>
+    public int CountAfter(SchedException? failure) =>
+        failure is null or { Code: ErrorCode.Unavailable } ? _endpoints.Count : 1;
 
     /// <summary>
     /// Chooses the next endpoint after a failure at <paramref name="failed"/>, unless another call has done so already.

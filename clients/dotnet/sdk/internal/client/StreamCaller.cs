@@ -54,7 +54,8 @@ internal sealed class StreamCaller(Connections connections, UnaryCaller caller, 
                 // An attempt can outlast the timeout, which must not keep the next node from being tried.
                 deadline = hasBegun || attempt + 1 < preferred.Count ? caller.NewDeadline() : deadline;
                 connections.MoveOn(endpoint);
-                await caller.PauseAsync(backoff.Next(connections.Count), deadline, failure, cancellationToken);
+                var pause = backoff.Next(connections.CountAfter(failure));
+                await caller.PauseAsync(pause, deadline, failure, cancellationToken);
             }
         }
     }

@@ -99,6 +99,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         SchedException? failure = null;
         for (var attempts = 1; ; attempts++)
         {
+            TimeSpan pause;
             var endpoint = connections.Current;
             var remaining = Remaining(deadline.Response);
             var timeout = (remaining < options.PerNodeTimeout ? remaining : options.PerNodeTimeout)
@@ -139,6 +140,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                 // connection.
                 failure = failure is { Reason.Length: > 0 } && Errors.IsConnectionRefused(error) ? failure : error;
                 isRejected &= Errors.IsConnectionRefused(error) || Errors.IsNameMismatch(error);
+                pause = backoff.Next(connections.CountAfter(error));
             }
 
             // On a busy machine, one refused connection can take the whole connect timeout.
@@ -148,7 +150,6 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                 throw failure;
             }
 
-            var pause = backoff.Next(failure.Code == ErrorCode.Unavailable ? connections.Count : 1);
             await PauseAsync(pause, deadline.Start, failure, cancellationToken);
         }
     }

@@ -59,9 +59,10 @@ internal sealed class WaitCaller(
                 overloadDeadline = error.Code == ErrorCode.Unavailable
                     ? null
                     : overloadDeadline ?? caller.NewDeadline();
+                var pause = backoff.Next(connections.CountAfter(error));
                 await (overloadDeadline is { } deadline
-                    ? caller.PauseAsync(backoff.Next(), deadline, error, cancellationToken)
-                    : Task.Delay(backoff.Next(connections.Count), time, cancellationToken));
+                    ? caller.PauseAsync(pause, deadline, error, cancellationToken)
+                    : Task.Delay(pause, time, cancellationToken));
             }
         }
     }

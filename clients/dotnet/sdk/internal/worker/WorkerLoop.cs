@@ -154,7 +154,7 @@ internal sealed partial class WorkerLoop : IDisposable
             Log.Disconnected(_options.Logger, endpoint, failure?.Message ?? "the stream ended");
         }
 
-        await _time.TryWaitAsync(_backoff.Next(_connections.Count), _ended.Token);
+        await _time.TryWaitAsync(_backoff.Next(_connections.CountAfter(failure)), _ended.Token);
     }
 
     // Whether the error concerns the API token. A worker that has connected before retries after such errors, because

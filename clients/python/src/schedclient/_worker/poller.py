@@ -9,7 +9,7 @@ import uuid
 
 from .._contract import MAX_JOBS_PER_POLL
 from .._core import Core, Handler
-from .._errors import SchedError
+from .._errors import UNAVAILABLE, SchedError
 from .._models import Json
 from .._transport import back_off, segment
 from . import settings
@@ -79,7 +79,9 @@ class QueuePoller:
                         response = await self._poll()
                 except SchedError as error:
                     log.warning("Cannot poll queue %s: %s", self.queue, error)
-                    await asyncio.sleep(settings.POLL_SECONDS)
+
+                    # The transport has retried an unavailable cluster all along, and an election may end at any moment.
+                    await (back_off(0) if error.code == UNAVAILABLE else asyncio.sleep(settings.POLL_SECONDS))
                     continue
                 for job in response["jobs"]:
                     if may_have_expired(job, requested_at):
