@@ -226,7 +226,8 @@ async def test_a_job_whose_payload_does_not_fit_waits_for_a_build_that_reads_it(
 
     handle = await new_page.submit(7)
     async with old.worker():
-        job = await eventually(handle.get, lambda job: job.error or job.finished)
+        # The old build leases the job again after each snooze.
+        job = await eventually(handle.get, lambda job: (job.error and job.state is JobState.SCHEDULED) or job.finished)
     assert (job.state, job.attempts) == (JobState.SCHEDULED, 0)
     assert "pageNumber" in job.raw["wait_reason"]
 
