@@ -46,15 +46,17 @@ internal sealed class SchedSystem(string schedd, string directory) : DriverSyste
     }
 
     // Copies the driver and swaps in the SDK that ships with this schedd, so that build comparisons include the SDK.
+    // The release node's assemblies are precompiled together with its own .NET, so no other program can load them.
     private string CopyDriverWithSdk()
     {
         var copy = Directory.CreateDirectory(Path.Combine(directory, "driver")).FullName;
         var programs = Path.GetDirectoryName(File.ResolveLinkTarget(schedd, true)?.FullName ?? schedd)!;
+        var swapped = File.Exists(Path.Combine(programs, "System.Private.CoreLib.dll")) ? [] : SdkFiles;
         foreach (var file in Directory.GetFiles(Path.GetDirectoryName(DotnetDriver)!))
         {
             var name = Path.GetFileName(file);
             var built = Path.Combine(programs, name);
-            File.Copy(SdkFiles.Contains(name) && File.Exists(built) ? built : file, Path.Combine(copy, name));
+            File.Copy(swapped.Contains(name) && File.Exists(built) ? built : file, Path.Combine(copy, name));
         }
 
         return Path.Combine(copy, Path.GetFileName(DotnetDriver));
