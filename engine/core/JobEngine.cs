@@ -40,7 +40,7 @@ public sealed partial class JobEngine : IDisposable
         _prefetcher = new RecordPrefetcher(entry, reads, runs, queues, leases, history);
         var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
-        _waitHandler = new WaitHandler(entry, runs, waits, pins, transitions);
+        _waitHandler = new WaitHandler(runs, waits, pins, transitions);
         _admission = new AdmissionHandler(
             entry, runs, queues, waits, savedStates, claims, precedence, state.StateReserve, state.ReferenceReserve,
             transitions);

@@ -86,6 +86,12 @@ internal sealed partial class JobMutationHandler(
         var discardsState = startsOver && (savedStates.HasStateOrGroups(seq) || GetFamilyWait(seq) != FamilyWait.None);
         if (runs.TryGetSlot(seq, out var slot) && (runs[slot].FailureId > 0 || discardsState))
         {
+            // A suspension whose targets have finished still lasts its minimum, even if the job starts over.
+            if (waits.GetRemainingMinimumMs(seq) is > 0 and var remainingMs)
+            {
+                dueMs = Math.Max(dueMs, entry.ClockMs + remainingMs);
+            }
+
             transitions.DequeueRun(slot);
             transitions.ClearFailure(slot);
             runs.RateLimitedRuns.Remove(seq);

@@ -7,8 +7,8 @@ namespace Sched.Engine;
 /// transition starts another, and it reads no records. It is a timed part only so that the leader keeps proposing
 /// entries while work is left.
 /// </summary>
-internal sealed class WaitHandler(
-    ApplyContext entry, RunTable runs, WaitTable waits, PinTable pins, RunTransitions transitions) : ITimedPart
+internal sealed class WaitHandler(RunTable runs, WaitTable waits, PinTable pins, RunTransitions transitions)
+    : ITimedPart
 {
     // Leftover work would postpone a rewind. Events and pins hold no cluster times, so they need not.
     public bool HasLeftoverWork => false;
@@ -45,7 +45,7 @@ internal sealed class WaitHandler(
         Invariant.Holds(runs[slot].State == RunState.Scheduled);
         if (wait.Kind == WaitKind.Suspension)
         {
-            transitions.Wake(slot, Math.Max(0, wait.NotBeforeSteadyMs - entry.SteadyMs));
+            transitions.Wake(slot, waits.GetRemainingMinimumMs(wait.RunSeq));
         }
         else if (WaitRules.FindCancellingDependency(wait) is >= 0 and var position)
         {

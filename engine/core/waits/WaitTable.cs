@@ -42,6 +42,10 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
         ? Math.Max(firstDueMs, entry.ClockMs - (wait.HasEnded ? entry.SteadyMs - wait.EndedSteadyMs : 0))
         : firstDueMs;
 
+    /// <summary>The time until a job's last suspension has lasted its minimum; otherwise 0.</summary>
+    public long GetRemainingMinimumMs(long seq) =>
+        FindSuspension(seq) is { } suspension ? Math.Max(0, suspension.NotBeforeSteadyMs - entry.SteadyMs) : 0;
+
     /// <summary>The jobs that are waiting for a target, oldest wait first.</summary>
     public IEnumerable<long> ListWaiters(WaitTarget target) =>
         _index.List(target).Select(number => _waitsByNumber[number].RunSeq);

@@ -79,8 +79,9 @@ internal sealed class ChangeRules(ModelState state)
             run.HasFailed = false;
             run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.RateLimitedReturns = 0;
             (run.Token, run.AckType) = startsOver ? default : (run.Token, run.AckType);
+            var minimumLeftMs = (run.Suspension?.NotBeforeMs ?? state.SteadyMs) - state.SteadyMs;
             state.NoteRequeue(run, startsOver);
-            PutAt(run, dueMs, isDelay: true);
+            PutAt(run, Math.Max(dueMs, state.ClockMs + minimumLeftMs), isDelay: true);
         }
 
         return ResultCode.Done;

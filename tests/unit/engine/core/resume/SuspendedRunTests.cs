@@ -173,6 +173,25 @@ public sealed class SuspendedRunTests : IDisposable
     }
 
     [Fact]
+    public void Starting_over_after_the_target_has_finished_does_not_shorten_the_suspension_below_a_second()
+    {
+        var (waiter, target) = StartBoth();
+        Suspend(waiter, Second);
+        _cluster.AckLease(target, AckType.Success);
+        _cluster.Advance(100);
+
+        var startOver = new RequeueJobs(Namespace, Ids(1), AllowDuplicateRun: false) { StartsOver = true };
+        Assert.Equal(ResultCode.Done, _cluster.Apply(startOver).Items[0].Code);
+        Assert.Equal(ResultCode.Done, _cluster.Apply(startOver).Items[0].Code);
+
+        Assert.Null(_cluster.Engine.Waits.FindSuspension(1));
+        _cluster.Advance(Limits.MinSuspensionMs - 101);
+        Assert.Empty(_cluster.LeaseResumable());
+        _cluster.Advance(1);
+        Assert.Equal(1, Assert.Single(_cluster.LeaseResumable()).Seq);
+    }
+
+    [Fact]
     public void The_number_of_suspensions_is_limited_until_a_requeue()
     {
         using var cluster = new KeyedEngine(hasTwin: false);
