@@ -20,6 +20,8 @@ const BYPASS_MS = 3_000;
 
 const CLUSTER_ID = "sched-cluster-id";
 
+const ignore = () => {};
+
 /** One node's URL, and what is known about its health. */
 export class Endpoint {
   readonly #ca: CaFile | undefined;
@@ -40,7 +42,11 @@ export class Endpoint {
 
   /** Opens a request that trusts the client's CA. Redirects are not followed: the API token is only for this URL. */
   request(url: URL, options: http.RequestOptions): http.ClientRequest {
-    return (url.protocol === "https:" ? https : http).request(url, { ...options, lookup, ca: this.#ca?.pem });
+    const request = (url.protocol === "https:" ? https : http).request(url, { ...options, lookup, ca: this.#ca?.pem });
+
+    // If a request is aborted just as its response ends, Node.js removes the socket's error listener before it emits
+    // the error, which would crash the process. A reused socket already has this listener.
+    return request.on("socket", (socket) => socket.off("error", ignore).on("error", ignore));
   }
 
   /** Detects a frozen node, whose connections stay open. All requests that wait for the node share one check. */
@@ -67,7 +73,7 @@ export class Endpoint {
     const request = this.request(new URL(`${this.url}/health/${check}`), { signal });
 
     // The timeout can also fire after the response has started.
-    const [response] = await once(request.on("error", () => {}).end(), "response");
+    const [response] = await once(request.on("error", ignore).end(), "response");
     await response.toArray();
     this.recordResponse();
     return response;

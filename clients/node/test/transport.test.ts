@@ -141,6 +141,17 @@ for (const kind of ["call", "watch"]) {
   });
 }
 
+it("aborting a watch on the last event of a stream throws, and does not crash the process", async (t) => {
+  const url = await proxy(t, ({ response }) => response.end('data: {"spec":{"id":"j"},"state":"READY"}\n\n'));
+  const stop = new AbortController();
+  const updates = new Sched({ endpoints: [url] }).watch("j", { signal: stop.signal });
+  await updates.next();
+
+  stop.abort();
+
+  await assert.rejects(updates.next(), { name: "AbortError" });
+});
+
 it("a worker polls again within a second after the cluster was unavailable", async (t) => {
   const { sched } = await connect();
   const [first, { request }] = [deferred<string>(), Transport.prototype];
