@@ -49,6 +49,7 @@ try {
     (file) => file.endsWith(".test.js") && (names.length === 0 || names.some((name) => file.startsWith(name))),
   );
   const env = { ...process.env, SCHED_ENDPOINTS: `http://${address}` };
+  const failures: string[] = [];
   const tests = files.map(async (file) => {
     const test = spawn(process.execPath, ["--test-reporter=spec", file], { cwd, env, detached: true });
     const { pid } = test;
@@ -56,10 +57,15 @@ try {
     test.on("exit", () => pid && groups.delete(pid));
     const output = [test.stdout, test.stderr].map((stream) => stream.toArray());
     const [code] = await once(test, "close");
-    console.log(`${file} (exit code ${code})\n${(await Promise.all(output)).flat().join("")}`);
-    return code === 0;
+    const report = `${file} (exit code ${code})\n${(await Promise.all(output)).flat().join("")}`;
+    if (code === 0) console.log(report);
+    else failures.push(report);
   });
-  process.exitCode = files.length > 0 && (await Promise.all(tests)).every(Boolean) ? 0 : 1;
+  await Promise.all(tests);
+
+  // Failures come last, where an excerpt of the output shows them.
+  for (const report of failures) console.log(report);
+  process.exitCode = files.length > 0 && failures.length === 0 ? 0 : 1;
 } finally {
   node.stdin.end();
   await exited;
