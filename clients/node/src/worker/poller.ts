@@ -5,6 +5,7 @@ import { MAX_JOBS_PER_POLL } from "../contract.js";
 import { Deadline } from "../deadline.js";
 import { messageOf, SchedError, type StopReason, UNAVAILABLE } from "../errors.js";
 import { parseOr } from "../json.js";
+import { backOff } from "../transport.js";
 import type { WireLease } from "../wire.js";
 import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
 import { keepStateText } from "./step-state.js";
@@ -13,9 +14,6 @@ import { keepStateText } from "./step-state.js";
 const WAIT_MS = 2_000;
 const RETRY_MS = 3_000;
 const ERROR_PAUSE_MS = 2_000;
-
-// The transport has retried an unavailable cluster all along, and an election may end at any moment.
-const UNAVAILABLE_PAUSE_MS = 100;
 
 interface PollResponse {
   jobs: WireLease[];
@@ -76,8 +74,11 @@ export class Poller {
       } catch (error) {
         hasUnstartedJobs = false;
         this.#services.logger.error(`Cannot poll queue '${this.#queue}': ${messageOf(error)}`);
-        const ms = error instanceof SchedError && error.code === UNAVAILABLE ? UNAVAILABLE_PAUSE_MS : ERROR_PAUSE_MS;
-        await sleep(ms, undefined, { signal: stopping }).catch(() => {});
+
+        // The transport has retried an unavailable cluster all along, and an election may end at any moment.
+        const isUnavailable = error instanceof SchedError && error.code === UNAVAILABLE;
+        const pause = isUnavailable ? backOff(0, stopping) : sleep(ERROR_PAUSE_MS, undefined, { signal: stopping });
+        await pause.catch(() => {});
       }
     }
   }

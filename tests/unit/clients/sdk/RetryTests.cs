@@ -64,9 +64,10 @@ public sealed class RetryTests
         using var client = NewClient(endpoints: ManyEndpoints);
         var began = _time.GetUtcNow();
 
-        _ = Task.Factory.StartNew(CallAsync, Cancelled, TaskCreationOptions.None, _pump);
-        AdvanceUntil(() => _cluster.Endpoints.Contains(ManyEndpoints[^1]));
+        var call = Task.Factory.StartNew(CallAsync, Cancelled, TaskCreationOptions.None, _pump).Unwrap();
+        AdvanceUntil(() => call.IsCompleted);
 
+        _pump.Run(call);
         Assert.InRange(_time.GetUtcNow() - began, TimeSpan.Zero, TimeSpan.FromSeconds(1));
 
         Task CallAsync() => kind switch
