@@ -5,10 +5,10 @@ import contextlib
 from typing import Any
 
 import pytest
-from aiohttp import web
+from aiohttp import ClientResponse, web
 from aiohttp.test_utils import RawTestServer
 
-from schedclient import AsyncSched, SchedError, _transport
+from schedclient import AsyncSched, SchedError, _io, _transport
 
 
 async def count_requests(method: str, path: str, status: int, body: dict[str, Any] | None) -> int:
@@ -90,3 +90,28 @@ async def test_the_only_node_that_is_up_is_soon_reached(sched: AsyncSched, url: 
         jobs = [job async for job in client.watch(name)] if is_watch else [await client.get(name)]
 
     assert [job.id for job in jobs] == [name]
+
+
+@pytest.mark.parametrize("endpoints", [1, 2])
+async def test_a_watch_that_is_cancelled_as_its_response_arrives_closes_the_stream(
+    sched: AsyncSched, url: str, name: str, endpoints: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    await sched.submit("t", id=name, delay="1h")
+    transport = AsyncSched([url] * endpoints)._core.transport
+    open_stream = transport._open
+
+    async def is_closed_after_cancellation() -> bool:
+        responses: list[ClientResponse] = []
+
+        async def open_and_cancel(*arguments: Any) -> ClientResponse:
+            responses.append(await open_stream(*arguments))
+            watch.cancel()
+            return responses[0]
+
+        monkeypatch.setattr(transport, "_open", open_and_cancel)
+        watch = asyncio.ensure_future(anext(transport.events(f"/v1/jobs/{name}:watch")))
+        with pytest.raises(asyncio.CancelledError):
+            await watch
+        return responses[0].closed
+
+    assert await _io.run(is_closed_after_cancellation())

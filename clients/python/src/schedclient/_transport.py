@@ -200,10 +200,16 @@ class Transport:
         if stand_in := Transport.stand_in:
             yield stand_in(self, "GET", path, None)
             return
-        node = self._node
+        node, headers = self._node, self._headers() | {"accept": "text/event-stream"}
+        stack = contextlib.AsyncExitStack()
+
+        # The stack closes the response even if the caller is cancelled before it has received it from this task.
+        async def open_stream() -> aiohttp.ClientResponse:
+            return await stack.enter_async_context(await self._open(node, "GET", path, None, headers))
+
         try:
-            opening = self._open(node, "GET", path, None, self._headers() | {"accept": "text/event-stream"})
-            async with await self._while_alive(node, opening, RESPONSE_SECONDS) as response:
+            async with stack:
+                response = await self._while_alive(node, open_stream(), RESPONSE_SECONDS)
                 event = b""
                 while line := await self._while_alive(node, response.content.readline(), STREAM_IDLE_SECONDS):
                     field, _, value = line.partition(b":")
