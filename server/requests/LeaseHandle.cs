@@ -32,7 +32,8 @@ internal readonly record struct LeaseHandle(string SessionIdText, FencingToken T
 
     public static bool TryParse(string text, out LeaseHandle lease)
     {
-        var parts = text.Split('.');
+        // The text can have megabytes, so it is split only once it is known to have three parts.
+        var parts = text.AsSpan().Count('.') == 2 ? text.Split('.') : [];
         lease = default;
         if (parts.Length != 3 || !SessionIds.TryParse(parts[0], out _)
             || !TryParseNumber(parts[1], out var token) || !TryParseNumber(parts[2], out var run))
