@@ -42,32 +42,12 @@ internal sealed class ScheduleAuthorizer(Replica node)
             ? GetAccessError(caller, ns, name, in revision, canRun)
             : null;
 
-    /// <summary>
-    /// Authorizes the set of each schedule in a put request, skipping schedules that already have an error. Also brings
-    /// the node's state up to date for <see cref="ResolveOwnerForPutAsync"/> and <see cref="AuthorizeAsync"/>.
-    /// </summary>
-    public async Task AuthorizeSetsAsync(
-        Caller caller, string ns, PutSchedule[] puts, ApiError?[] errors, CancellationToken token)
-    {
-        if (caller.IsLimitedToOwnJobs || Array.Exists(puts, IsEditWithEtag))
-        {
-            await node.Runtime.ReadBarrierAsync(token);
-        }
-
-        if (!caller.IsLimitedToOwnJobs)
-        {
-            return;
-        }
-
-        for (var i = 0; i < puts.Length; i++)
-        {
-            if (GetSetName(puts[i].Schedule) is { } set && !OwnsSet(caller, ns, set))
-            {
-                errors[i] ??= await AuthorizeAsync(caller, ns, puts[i].Schedule.Name, canRun: false)
-                    ?? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
-            }
-        }
-    }
+    /// <summary>Authorizes the set of a put. Call it after a read barrier.</summary>
+    public async ValueTask<ApiError?> AuthorizeSetAsync(Caller caller, string ns, PutSchedule put) =>
+        caller.IsLimitedToOwnJobs && GetSetName(put.Schedule) is { } set && !OwnsSet(caller, ns, set)
+            ? await AuthorizeAsync(caller, ns, put.Schedule.Name, canRun: false)
+                ?? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns)
+            : null;
 
     /// <summary>
     /// Authorizes the claim of a schedule set. An application may not make the first claim of a set that contains other
@@ -159,7 +139,8 @@ internal sealed class ScheduleAuthorizer(Replica node)
         !CanSee(caller, ns, in revision) ? ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, name)
         : caller.CheckCommandRole(canRun && ShellJobDetector.HasCommand(revision.Spec), ns);
 
-    private static bool IsEditWithEtag(PutSchedule put) =>
+    /// <summary>Whether a put replaces a specific revision.</summary>
+    public static bool IsEditWithEtag(PutSchedule put) =>
         put.Schedule is not null && ScheduleRequestConverter.TryParseChangeId(put.Etag, out _);
 
     private static string? GetSetName(in JobRecord revision) =>

@@ -148,16 +148,20 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         RequestDefaults.ValidateItemCount("schedules", request.Schedules.Count);
         RequestDefaults.ValidateSubmitSize(request.CalculateSize());
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        var (puts, errors) = await ApplyUpdateMasksAsync(request, ns, epoch, context);
+        var errors = new ApiError?[request.Schedules.Count];
         rejections?.CopyTo(errors, 0);
-        await _authorizer.AuthorizeSetsAsync(caller, ns, puts, errors, context.CancellationToken);
+        if (caller.IsLimitedToOwnJobs || request.Schedules.Any(DependsOnStoredSchedule))
+        {
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        }
+
         var minIntervalMs = node.Host.Read(engine => engine.Namespaces.GetMinScheduleIntervalMs(ns));
         var calendarOf = CreateCalendarLookup(ns);
         var requests = new ScheduleRequestConverter(epoch, ns, node.TimeZones, caller, minIntervalMs, calendarOf)
         {
             AppBuildId = build,
         };
-        var specs = await ValidatePutsAsync(requests, ns, puts, owners, errors, context);
+        var specs = await ValidatePutsAsync(requests, request, epoch, owners, errors, context);
         var results = errors.Select(static error => new ScheduleResult { Error = error?.ToItemError() }).ToArray();
 
         string NameOf(int i) => request.Schedules[i].Schedule.Name;
@@ -244,50 +248,42 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         return pending;
     }
 
-    private async Task<(PutSchedule[] Puts, ApiError?[] Faults)> ApplyUpdateMasksAsync(
-        PutSchedulesRequest request, string ns, long epoch, ServerCallContext context)
-    {
-        var puts = request.Schedules.ToArray();
-        var (errors, mergedBytes) = (new ApiError?[puts.Length], 0L);
-        for (var i = 0; i < puts.Length; i++)
-        {
-            if (puts[i].UpdateMask is null)
-            {
-                continue;
-            }
+    private static bool DependsOnStoredSchedule(PutSchedule put) =>
+        put.UpdateMask is not null || ScheduleAuthorizer.IsEditWithEtag(put);
 
-            errors[i] = ScheduleMask.ValidateUpdateMask(puts[i], $"schedules[{i}]");
-            if (errors[i] is null)
+    // Merges and converts one schedule at a time, because as a message it can need 50 times its stored size.
+    private async Task<Dictionary<int, Engine.ScheduleSpec>> ValidatePutsAsync(
+        ScheduleRequestConverter converter, PutSchedulesRequest request, long epoch, long[]? owners, ApiError?[] errors,
+        ServerCallContext context)
+    {
+        var (ns, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
+        var (specs, mergedBytes) = (new Dictionary<int, Engine.ScheduleSpec>(), 0L);
+        for (var i = 0; i < errors.Length; i++)
+        {
+            var (put, field, spec) = (request.Schedules[i], $"schedules[{i}]", default(Engine.ScheduleSpec));
+            await caller.Seat.ResumeAsync();
+            context.CancellationToken.ThrowIfCancellationRequested();
+            if (put.UpdateMask is not null && (errors[i] ??= ScheduleMask.ValidateUpdateMask(put, field)) is null)
             {
-                (puts[i], errors[i]) = await ApplyUpdateMasksAsync(puts[i], ns, epoch, context);
-                if ((mergedBytes += puts[i].Schedule.CalculateSize()) > FieldValidator.MaxMessageBytes
+                (put, errors[i]) = await ApplyUpdateMaskAsync(put, ns, epoch, caller);
+                if ((mergedBytes += put.Schedule.CalculateSize()) > FieldValidator.MaxMessageBytes
                     && (_largeUpdate ??= context) != context)
                 {
                     throw new Leader.OverloadedException();
                 }
             }
-        }
 
-        return (puts, errors);
-    }
-
-    private async Task<Dictionary<int, Engine.ScheduleSpec>> ValidatePutsAsync(
-        ScheduleRequestConverter requests, string ns, PutSchedule[] puts, long[]? owners, ApiError?[] errors,
-        ServerCallContext context)
-    {
-        var specs = new Dictionary<int, Engine.ScheduleSpec>();
-        for (var i = 0; i < puts.Length; i++)
-        {
-            var (index, spec) = (i, default(Engine.ScheduleSpec));
-            var owner = owners?[i]
-                ?? await _authorizer.ResolveOwnerForPutAsync(Caller.FromContext(context), ns, puts[i]);
-            await Caller.FromContext(context).Seat.ResumeAsync();
-            context.CancellationToken.ThrowIfCancellationRequested();
-            errors[i] ??= await RunCalendarQueryAsync(
-                () => requests.ValidateAndConvert(puts[index], $"schedules[{index}]", out spec, owner));
+            errors[i] ??= await _authorizer.AuthorizeSetAsync(caller, ns, put);
+            var owner = owners?[i] ?? await _authorizer.ResolveOwnerForPutAsync(caller, ns, put);
+            errors[i] ??= await RunCalendarQueryAsync(() => converter.ValidateAndConvert(put, field, out spec, owner));
             if (errors[i] is null)
             {
                 specs.Add(i, spec);
+            }
+            else
+            {
+                // An error can be found without leaving the scheduler.
+                await node.Scheduler.YieldAsync();
             }
         }
 
@@ -301,12 +297,11 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// Merges the masked fields of the request into the current schedule. The request is rejected if the schedule is
     /// modified concurrently.
     /// </summary>
-    private async Task<(PutSchedule Put, ApiError? Error)> ApplyUpdateMasksAsync(
-        PutSchedule put, string ns, long epoch, ServerCallContext context)
+    private async Task<(PutSchedule Put, ApiError? Error)> ApplyUpdateMaskAsync(
+        PutSchedule put, string ns, long epoch, Caller caller)
     {
-        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         if (await _scheduleLookup.FindScheduleAsync(ns, put.Schedule.Name) is not var (view, revision, queue)
-            || !_authorizer.CanSee(Caller.FromContext(context), ns, in revision))
+            || !_authorizer.CanSee(caller, ns, in revision))
         {
             return (put, ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, put.Schedule.Name));
         }

@@ -10,6 +10,10 @@ namespace Sched.Server.Schedules;
 /// <summary>Applies partial schedule updates that use a field mask.</summary>
 internal static class ScheduleMask
 {
+    // More paths than a schedule and a follow-up have fields, and a longer path than that of the deepest follow-up.
+    private const int MaxPaths = 256;
+    private const int MaxPathChars = 2_000;
+
     public static ApiError? ValidateUpdateMask(PutSchedule put, string field)
     {
         if (put.Schedule is null)
@@ -17,18 +21,30 @@ internal static class ScheduleMask
             return ApiErrors.InvalidField($"{field}.schedule", "it is missing.");
         }
 
-        var isKnown = put.UpdateMask.Paths.Count > 0 && FieldMask.IsValid<ScheduleSpec>(put.UpdateMask)
-            && !put.UpdateMask.Paths.Any(static path => path is "name" or "paused");
+        var paths = put.UpdateMask.Paths;
+        if (paths.Count > MaxPaths)
+        {
+            return ApiErrors.InvalidField(
+                $"{field}.update_mask", $"it has {paths.Count} paths; the limit is {MaxPaths}. Name each field once.");
+        }
+
+        var isKnown = paths.Count > 0
+            && !paths.Any(static path => path is "name" or "paused" or { Length: > MaxPathChars })
+            && FieldMask.IsValid<ScheduleSpec>(put.UpdateMask);
         return ScheduleRequestConverter.ValidateName($"{field}.schedule.name", put.Schedule.Name)
             ?? (isKnown ? null : ApiErrors.InvalidField(
                 $"{field}.update_mask",
                 "it must name fields of the schedule, such as times.cron, but not the name or 'paused'."));
     }
 
-    /// <summary>Copies the masked fields. A field that is absent in the source is cleared.</summary>
+    /// <summary>
+    /// Copies the fields of a validated mask. A field that is absent in the source is cleared. Afterward, both
+    /// schedules share these fields' messages.
+    /// </summary>
     public static void MergeMaskedFields(FieldMask mask, ScheduleSpec from, ScheduleSpec into)
     {
-        foreach (var path in mask.Paths)
+        // Normalized paths do not overlap, so no field is copied twice, and no shared message is modified.
+        foreach (var path in mask.Normalize().Paths)
         {
             CopyField(path.Split('.'), from, into);
         }
@@ -69,10 +85,7 @@ internal static class ScheduleMask
 
                 break;
             case not null:
-                // Clone messages, because a later mask path may modify this message.
-                accessor.SetValue(into, value is IMessage message
-                    ? field.MessageType.Parser.ParseFrom(message.ToByteString())
-                    : value);
+                accessor.SetValue(into, value);
                 break;
         }
     }

@@ -263,6 +263,26 @@ public sealed class MemoryExhaustionTests
         await SubmitFromElsewhereAsync(node);
     }
 
+    // The request is 19 KB. The schedule that it names 1,000 times needs 700 KB as a message.
+    [Fact]
+    public async Task Masked_updates_of_a_schedule_with_many_labels_do_not_exhaust_memory()
+    {
+        using var cluster = new ScheddCluster(1);
+        var node = await StartWithCappedHeapAsync(cluster);
+        var labels = "abcdefghijklmnopqrstuvwxyz012345".ToDictionary(static name => $"{name}", static _ => "");
+        JobSpec? Chain(int length) =>
+            length == 0 ? null : new JobSpec { Type = "t", Labels = { labels }, OnSuccess = Chain(length - 1) };
+        var job = new JobSpec { Type = "t", OnSuccess = Chain(50), OnDead = Chain(50) };
+        await node.Api.PutOneAsync(
+            new PutSchedule { Schedule = new() { Name = "s", Times = new() { Cron = { "@yearly" } }, Job = job } });
+        var update = new PutSchedule { Schedule = new() { Name = "s" }, UpdateMask = new() { Paths = { "runbook" } } };
+
+        var results = await node.Api.PutManyAsync(Enumerable.Repeat(update, 1_000));
+
+        Assert.Equal(1_000, results.Count(static result => result.Changed is { Unchanged: true }));
+        Assert.DoesNotContain(nameof(OutOfMemoryException), node.Process.Text, StringComparison.Ordinal);
+    }
+
     // Retries a request that is throttled or exceeds the memory quota, as the clients do.
     private static async Task<SubmitJobsResponse> SubmitAsync(ScheddNode node, JobSpec[] jobs)
     {

@@ -56,6 +56,56 @@ public sealed class ScheduleMaskTests
         Assert.Equal("p.update_mask", Assert.Single(error!.FieldViolations).Path);
     }
 
+    [Theory]
+    [InlineData(256, 1, true)]
+    [InlineData(257, 1, false)]
+    [InlineData(1, 100, true)]
+    [InlineData(1, 100_000, false)]
+    public void A_mask_with_too_many_or_too_deep_paths_is_rejected(int paths, int depth, bool isValid)
+    {
+        var path = "job" + string.Concat(Enumerable.Repeat(".on_success", depth));
+        var mask = new FieldMask { Paths = { Enumerable.Repeat(path, paths) } };
+
+        var error = ScheduleMask.ValidateUpdateMask(new() { Schedule = new() { Name = "s" }, UpdateMask = mask }, "p");
+
+        Assert.Equal(isValid ? null : "p.update_mask", error?.FieldViolations.Single().Path);
+    }
+
+    [Theory]
+    [InlineData("job")]
+    [InlineData("job.labels")]
+    public void A_repeated_path_is_copied_only_once(string path)
+    {
+        var from = new ScheduleSpec { Job = new() };
+        from.Job.Labels.Add(Enumerable.Range(0, 1_000).ToDictionary(static i => $"{i}", static _ => ""));
+
+        Assert.InRange(CountAllocatedBytes(256), 0, CountAllocatedBytes(1) + (100 << 10));
+
+        long CountAllocatedBytes(int repeats)
+        {
+            var (mask, into) = (new FieldMask { Paths = { Enumerable.Repeat(path, repeats) } }, new ScheduleSpec());
+            ScheduleMask.MergeMaskedFields(mask, from, into);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            ScheduleMask.MergeMaskedFields(mask, from, into);
+            var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
+            Assert.Equal(from, into);
+            return bytes;
+        }
+    }
+
+    [Theory]
+    [InlineData("job,job.labels,job.retry.delays")]
+    [InlineData("job.labels,job.retry.delays,job")]
+    public void Overlapping_paths_copy_the_outer_field_and_leave_the_source_unchanged(string paths)
+    {
+        var job = new JobSpec { Type = "t", Labels = { ["a"] = "b" }, Retry = new() { Delays = { new Duration() } } };
+        var (from, into) = (new ScheduleSpec { Job = job.Clone() }, new ScheduleSpec { Job = new() { Key = "old" } });
+
+        ScheduleMask.MergeMaskedFields(FieldMask.FromString(paths), from, into);
+
+        Assert.Equal((job, job), (from.Job, into.Job));
+    }
+
     private static IEnumerable<string> PathsOf(MessageDescriptor message, string prefix) =>
         message.Fields.InDeclarationOrder().SelectMany(field => (IEnumerable<string>)
         [
