@@ -16,6 +16,9 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
     // Validating this many follow-ups and dependencies takes a few milliseconds, while the leader does nothing else.
     private const int ItemsValidatedPerYield = 500;
 
+    // Describing a job's invalid fields takes about as long as validating this many.
+    private const int ItemsPerError = 100;
+
     private readonly (SubmitJobResponse? Response, ApiError? Error)[] _results =
         new (SubmitJobResponse?, ApiError?)[jobs.Count];
 
@@ -88,6 +91,7 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
 
             _results[i].Error =
                 Converter.ValidateAndConvert(jobs[i], fields[i], out Specs[i], lineage: getLineage?.Invoke(i));
+            items += IsOpen(i) ? 0 : ItemsPerError;
         }
     }
 
