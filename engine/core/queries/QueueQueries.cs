@@ -18,14 +18,15 @@ public sealed class QueueQueries
     public bool TryGetNumber(uint namespaceNumber, string name, out uint queue) =>
         _queues.GetNamespace(namespaceNumber).QueueNumbersByName.TryGetValue(name, out queue);
 
-    /// <summary>Like <see cref="TryGetNumber"/>, but also finds the last deleted queue of this name.</summary>
-    public bool TryGetNumberIncludingDeleted(uint namespaceNumber, string name, out uint queue)
+    /// <summary>
+    /// Returns the numbers of the deleted queues of a name whose history is still retained, followed by that of the
+    /// existing queue, if there is one.
+    /// </summary>
+    public uint[] ListNumbersIncludingDeleted(uint namespaceNumber, string name)
     {
-        queue = TryGetNumber(namespaceNumber, name, out var known)
-            ? known
-            : _queues.ListDeletedQueues(_queues.GetNamespace(namespaceNumber))
-                .LastOrDefault(deleted => _queues[deleted].Name == name);
-        return queue != 0;
+        var deleted = _queues.ListDeletedQueues(_queues.GetNamespace(namespaceNumber))
+            .Where(queue => _queues[queue].Name == name);
+        return TryGetNumber(namespaceNumber, name, out var existing) ? [.. deleted, existing] : [.. deleted];
     }
 
     /// <summary>Whether jobs can be submitted to a queue: it exists, or a submission would create it.</summary>

@@ -150,7 +150,7 @@ internal sealed class DeadList(Replica node, HistoryPages pages, JobCondition co
     private bool IsBeforeInListOrder(long one, long other) => isOldestFirst ? one < other : one > other;
 
     private uint[] FindQueuesToSearch() => node.Host.Read(engine => condition.QueueId != 0
-        ? [condition.QueueId]
+        ? condition.QueueIds
         : engine.Queues.ListNumbersInNamespace(condition.NamespaceId)
             .Where(queue => engine.Queues.HasDeadRuns(queue)).ToArray());
 }

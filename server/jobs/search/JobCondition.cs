@@ -26,8 +26,11 @@ internal sealed class JobCondition
 
     public uint NamespaceId { get; }
 
-    /// <summary>The queue to match; 0 for all queues.</summary>
-    public uint QueueId { get; private set; }
+    /// <summary>The newest queue of the filter's name, which has all its unfinished jobs; 0 for all queues.</summary>
+    public uint QueueId => QueueIds.Length == 0 ? 0 : QueueIds[^1];
+
+    /// <summary>The queues of the filter's name, including deleted ones; empty for all queues.</summary>
+    public uint[] QueueIds { get; private init; } = [];
 
     /// <summary>The name of the schedule to match; empty for all jobs.</summary>
     public string ScheduleName => _filter.Schedule;
@@ -125,8 +128,8 @@ internal sealed class JobCondition
         var filter = requested ?? new JobFilter();
         ApiErrors.ThrowIf(ValidateFilter(filter));
         var number = RequestDefaults.GetNamespaceId(engine, ns);
-        var queue = 0U;
-        if (filter.Queue.Length > 0 && !engine.Queues.TryGetNumberIncludingDeleted(number, filter.Queue, out queue))
+        var queues = filter.Queue.Length == 0 ? [] : engine.Queues.ListNumbersIncludingDeleted(number, filter.Queue);
+        if (filter.Queue.Length > 0 && queues.Length == 0)
         {
             throw ApiErrors.FromResultCode(ResultCode.QueueNotFound, filter.Queue)!.ToException();
         }
@@ -136,15 +139,15 @@ internal sealed class JobCondition
         return new JobCondition(filter, number, engine.EpochUnixMs)
         {
             BatchId = batch?.Number,
-            QueueId = queue,
+            QueueIds = queues,
             SearchesJobResults = searchesResults,
-            StateMask = ComputeStateMask(filter, number, queue, engine),
+            StateMask = ComputeStateMask(filter, number, queues, engine),
         };
     }
 
     // Builds the mask of states to search. Finding expired jobs takes a full history scan, so a search for failed or
     // expired jobs includes Expired only if one of the queues has expired jobs.
-    private static int ComputeStateMask(JobFilter filter, uint ns, uint queue, JobEngine engine)
+    private static int ComputeStateMask(JobFilter filter, uint ns, uint[] queues, JobEngine engine)
     {
         const int Expired = 1 << (int)RunState.Expired;
         var requested = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
@@ -153,7 +156,7 @@ internal sealed class JobCondition
         allowed &= filter.Failed ? UnfinishedStateMask | DeadStateMask | Expired : allowed;
         allowed &= filter.Blocking ? DeadStateMask : allowed;
         allowed &= filter.WithoutFailed ? ~(DeadStateMask | Expired) : allowed;
-        if ((filter.Failed || requested == Expired) && !HasExpiredJobs(ns, queue, engine))
+        if ((filter.Failed || requested == Expired) && !HasExpiredJobs(ns, queues, engine))
         {
             allowed &= ~Expired;
         }
@@ -163,9 +166,8 @@ internal sealed class JobCondition
             : MatchNothingMask;
     }
 
-    private static bool HasExpiredJobs(uint ns, uint queue, JobEngine engine) => queue != 0
-        ? engine.Queues.HasExpiredRuns(queue)
-        : engine.Queues.ListNumbersInNamespace(ns).Any(engine.Queues.HasExpiredRuns);
+    private static bool HasExpiredJobs(uint ns, uint[] queues, JobEngine engine) =>
+        (queues.Length > 0 ? queues : engine.Queues.ListNumbersInNamespace(ns)).Any(engine.Queues.HasExpiredRuns);
 
     public static ApiError? ValidateFilter(JobFilter filter)
     {
@@ -223,7 +225,7 @@ internal sealed class JobCondition
 
     /// <summary>Whether the search covers a queue.</summary>
     public bool MatchesQueue(uint queue, JobEngine engine) =>
-        QueueId == 0 ? engine.Queues.GetNamespaceNumber(queue) == NamespaceId : queue == QueueId;
+        QueueId == 0 ? engine.Queues.GetNamespaceNumber(queue) == NamespaceId : QueueIds.Contains(queue);
 
     /// <summary>
     /// Whether the text filter also matches job results. False for callers who may not read results, because a match
@@ -252,7 +254,7 @@ internal sealed class JobCondition
     /// <summary>Whether a job meets all conditions.</summary>
     public bool Matches(in FoundJob found)
     {
-        if (found.Job.NamespaceId != NamespaceId || (QueueId != 0 && found.QueueId != QueueId)
+        if (found.Job.NamespaceId != NamespaceId || (QueueId != 0 && !QueueIds.Contains(found.QueueId))
             || !MatchesState(found.State)
             || (!found.HasFailed && (_filter.Failed || (found.IsUnfinished && RequiresFailedAttempt)))
             || (found.HasFailed && ExcludesFailedJobs)

@@ -102,6 +102,46 @@ public sealed class JobFilterTests
         Assert.Equal("acme", (await client.Batches.GetAsync("import")).Key);
     });
 
+    [Fact]
+    public void A_queue_filter_includes_the_jobs_of_deleted_queues_of_its_name() => Simulator.World.Play(async script =>
+    {
+        var client = script.Client;
+        await FailAndDeleteQueueAsync(script, [Job with { Id = "first" }]);
+        await FailAndDeleteQueueAsync(script, [Job with { Id = "second" }]);
+        await client.SubmitManyAsync([Job with { Id = "ready" }, Job with { Id = "elsewhere", Queue = "other" }]);
+
+        await FindsAsync(script, new() { Queue = "default" }, "ready", "second", "first");
+        await FindsAsync(script, new() { Queue = "default", Failed = true }, "second", "first");
+        await FindsAsync(script, new() { Queue = "default", States = [JobState.Ready] }, "ready");
+    });
+
+    // The first step of 256 jobs creates the queue again.
+    [Fact]
+    public void A_bulk_requeue_finds_all_dead_jobs_of_a_deleted_queue() => Simulator.World.Play(async script =>
+    {
+        var client = script.Client;
+        await FailAndDeleteQueueAsync(script, [.. Enumerable.Repeat(Job, 600)]);
+
+        var requeue = await client.BulkOperations.RequeueAsync(new() { Queue = "default" }, startOver: false);
+        await client.BulkOperations.WaitAsync(requeue.Id);
+
+        Assert.Equal(600, (await client.CountAsync(new() { States = [JobState.Ready] })).Total);
+    });
+
+    private static async Task FailAndDeleteQueueAsync(ScriptContext script, JobRequest[] jobs)
+    {
+        using var stop = new CancellationTokenSource();
+        var working = new JobWorker(script.WorkerOptions, static (_, _) => ValueTask.FromResult(JobResult.Fail("no")))
+            .RunAsync(stop.Token);
+        await script.Client.SubmitManyAsync(jobs);
+        await script.WaitAsync(TimeSpan.FromSeconds(20));
+        stop.Cancel();
+        await working;
+        var deletion = await new V1.QueueService.QueueServiceClient(script.Client.Invoker)
+            .DeleteQueueAsync(new() { Name = "default" });
+        Assert.True(deletion.IsDone);
+    }
+
     // A filter by type is counted by a search, and a filter without it from the counters.
     private static async Task FindsAsync(ScriptContext script, JobFilter filter, params string[] ids)
     {
