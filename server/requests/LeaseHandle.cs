@@ -10,6 +10,9 @@ namespace Sched.Server.Requests;
 /// </summary>
 internal readonly record struct LeaseHandle(string SessionIdText, FencingToken Token, long JobSeq)
 {
+    // Longer than any lease. A request can have megabytes, which would take long to parse.
+    private const int MaxChars = 200;
+
     /// <summary>The error for a request whose field "lease" cannot be parsed.</summary>
     public static ApiError Malformed =>
         ApiErrors.InvalidField("lease", "pass the 'lease' of a job returned by PollJobs.");
@@ -32,8 +35,7 @@ internal readonly record struct LeaseHandle(string SessionIdText, FencingToken T
 
     public static bool TryParse(string text, out LeaseHandle lease)
     {
-        // The text can have megabytes, so it is split only once it is known to have three parts.
-        var parts = text.AsSpan().Count('.') == 2 ? text.Split('.') : [];
+        var parts = text.Length <= MaxChars ? text.Split('.') : [];
         lease = default;
         if (parts.Length != 3 || !SessionIds.TryParse(parts[0], out _)
             || !TryParseNumber(parts[1], out var token) || !TryParseNumber(parts[2], out var run))

@@ -18,6 +18,14 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 {
     private const int MaxCachedSchedules = 10_000;
 
+    // Replaced definitions stay in the cache, and no quota counts them. Ordinary schedules reach the count limit first.
+    private const long MaxCachedBytes = 32 << 20;
+
+    // Upper estimates of what the cache keeps. An RRULE keeps up to 10,000 expanded times.
+    private const int BytesPerEncodedByte = 4;
+    private const int BytesPerRule = 512;
+    private const int BytesPerRRule = 80_000;
+
     // Limits on calendar search steps for a quick read (a few milliseconds) and for a normal read. The normal limit is
     // higher than the validation limit, because a schedule may have to catch up after a long outage.
     private const long MaxQuickReadSteps = 5_000;
@@ -31,6 +39,7 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
     private readonly InstalledTimeZones _installedZones = new();
     private readonly StepBudget _stepBudget = new(0);
     private ZoneData _timeZoneData = ZoneData.Embedded;
+    private long _cachedBytes;
 
     public InstallTimeZoneData? DefaultTimeZoneData => own;
 
@@ -41,7 +50,7 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         var data = _installedZones.GetZoneData(in zones);
         if (data != _timeZoneData)
         {
-            _compiledSchedules.Clear();
+            ClearCache();
             _timeZoneData = data;
         }
     }
@@ -95,16 +104,16 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         var revision = holidays?.Revision ?? 0;
         if (!_compiledSchedules.TryGetValue((owner, times, revision), out var schedule))
         {
-            if (_compiledSchedules.Count == MaxCachedSchedules
+            if (_compiledSchedules.Count == MaxCachedSchedules || _cachedBytes > MaxCachedBytes
                 || _calendarsByRevision.Count > Engine.Limits.MaxCalendars)
             {
-                _compiledSchedules.Clear();
-                _calendarsByRevision.Clear();
+                ClearCache();
             }
 
             if (holidays is not null && !_calendarsByRevision.ContainsKey(revision))
             {
                 _calendarsByRevision.Add(revision, CalendarCodec.Compile(holidays.EncodedDays));
+                _cachedBytes += BytesPerEncodedByte * holidays.EncodedDays.Length;
             }
 
             schedule = new Schedule(ScheduleTimesCompiler.Compile(
@@ -113,9 +122,18 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 
             // Copy the key: a slice would keep the whole record in memory.
             _compiledSchedules.Add((owner, ByteString.CopyFrom(times.Span), revision), schedule);
+            _cachedBytes += (BytesPerEncodedByte * times.Length) + (BytesPerRRule * stored.Times.Rrule.Count)
+                + (BytesPerRule * (stored.Times.Cron.Count + stored.Times.Every.Count + stored.Times.At.Count));
         }
 
         return schedule;
+    }
+
+    private void ClearCache()
+    {
+        _compiledSchedules.Clear();
+        _calendarsByRevision.Clear();
+        _cachedBytes = 0;
     }
 
     // If the installed data lacks a zone that a schedule uses, fall back to the embedded data. Otherwise the schedule

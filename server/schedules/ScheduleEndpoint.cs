@@ -161,7 +161,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         {
             AppBuildId = build,
         };
-        var specs = await ValidatePutsAsync(requests, request, epoch, owners, errors, context);
+        var specs = await ValidatePutsAsync(requests, request, owners, errors, context);
         var results = errors.Select(static error => new ScheduleResult { Error = error?.ToItemError() }).ToArray();
 
         string NameOf(int i) => request.Schedules[i].Schedule.Name;
@@ -253,7 +253,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
     // Merges and converts one schedule at a time, because as a message it can need 50 times its stored size.
     private async Task<Dictionary<int, Engine.ScheduleSpec>> ValidatePutsAsync(
-        ScheduleRequestConverter converter, PutSchedulesRequest request, long epoch, long[]? owners, ApiError?[] errors,
+        ScheduleRequestConverter converter, PutSchedulesRequest request, long[]? owners, ApiError?[] errors,
         ServerCallContext context)
     {
         var (ns, caller) = (RequestDefaults.NamespaceOrDefault(request.Namespace), Caller.FromContext(context));
@@ -265,7 +265,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             context.CancellationToken.ThrowIfCancellationRequested();
             if (put.UpdateMask is not null && (errors[i] ??= ScheduleMask.ValidateUpdateMask(put, field)) is null)
             {
-                (put, errors[i]) = await ApplyUpdateMaskAsync(put, ns, epoch, caller);
+                (put, errors[i]) = await ApplyUpdateMaskAsync(put, ns, caller);
                 if ((mergedBytes += put.Schedule.CalculateSize()) > FieldValidator.MaxMessageBytes
                     && (_largeUpdate ??= context) != context)
                 {
@@ -298,7 +298,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// modified concurrently.
     /// </summary>
     private async Task<(PutSchedule Put, ApiError? Error)> ApplyUpdateMaskAsync(
-        PutSchedule put, string ns, long epoch, Caller caller)
+        PutSchedule put, string ns, Caller caller)
     {
         if (await _scheduleLookup.FindScheduleAsync(ns, put.Schedule.Name) is not var (view, revision, queue)
             || !_authorizer.CanSee(caller, ns, in revision))
@@ -306,13 +306,12 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             return (put, ApiErrors.FromResultCode(ResultCode.ScheduleNotFound, put.Schedule.Name));
         }
 
-        var current = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs)
-            .ToMessage(view, in revision, queue);
-        ScheduleMask.MergeMaskedFields(put.UpdateMask, put.Schedule, current.Spec);
+        var merged = ScheduleMapper.ReadStoredSpec(in revision, queue);
+        ScheduleMask.MergeMaskedFields(put.UpdateMask, put.Schedule, merged);
         return (new PutSchedule
         {
-            Schedule = current.Spec,
-            Etag = put.Etag.Length == 0 ? current.Etag : put.Etag,
+            Schedule = merged,
+            Etag = put.Etag.Length == 0 ? ScheduleRequestConverter.FormatEtag(view.Revision) : put.Etag,
             Version = put.Version,
         }, null);
     }

@@ -266,6 +266,9 @@ internal sealed class ScheduleLookup(Replica node)
             }
 
             schedules.Add(schedule);
+
+            // Describing a schedule with many rules can take tens of milliseconds.
+            await node.Scheduler.YieldAsync();
         }
 
         return schedules;

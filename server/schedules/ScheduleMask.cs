@@ -10,9 +10,8 @@ namespace Sched.Server.Schedules;
 /// <summary>Applies partial schedule updates that use a field mask.</summary>
 internal static class ScheduleMask
 {
-    // More paths than a schedule and a follow-up have fields, and a longer path than that of the deepest follow-up.
-    private const int MaxPaths = 256;
-    private const int MaxPathChars = 2_000;
+    // Enough to name every field of a schedule and of a follow-up. It also limits the depth of a path.
+    private const int MaxMaskChars = 4_000;
 
     public static ApiError? ValidateUpdateMask(PutSchedule put, string field)
     {
@@ -22,15 +21,14 @@ internal static class ScheduleMask
         }
 
         var paths = put.UpdateMask.Paths;
-        if (paths.Count > MaxPaths)
+        if (paths.Sum(static path => path.Length) + paths.Count - 1 is > MaxMaskChars and var chars)
         {
             return ApiErrors.InvalidField(
-                $"{field}.update_mask", $"it has {paths.Count} paths; the limit is {MaxPaths}. Name each field once.");
+                $"{field}.update_mask", $"it has {chars} characters; the limit is {MaxMaskChars}. Name fewer fields.");
         }
 
-        var isKnown = paths.Count > 0
-            && !paths.Any(static path => path is "name" or "paused" or { Length: > MaxPathChars })
-            && FieldMask.IsValid<ScheduleSpec>(put.UpdateMask);
+        var isKnown = paths.Count > 0 && FieldMask.IsValid<ScheduleSpec>(put.UpdateMask)
+            && !paths.Any(static path => path is "name" or "paused");
         return ScheduleRequestConverter.ValidateName($"{field}.schedule.name", put.Schedule.Name)
             ?? (isKnown ? null : ApiErrors.InvalidField(
                 $"{field}.update_mask",
@@ -67,7 +65,12 @@ internal static class ScheduleMask
             return;
         }
 
-        accessor.Clear(into);
+        // Clearing an absent member of a oneof would clear the other member, which another path may have set.
+        if (!field.HasPresence || accessor.HasValue(into))
+        {
+            accessor.Clear(into);
+        }
+
         switch (value)
         {
             case IDictionary map:

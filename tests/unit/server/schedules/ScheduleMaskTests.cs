@@ -57,9 +57,10 @@ public sealed class ScheduleMaskTests
     }
 
     [Theory]
-    [InlineData(256, 1, true)]
-    [InlineData(257, 1, false)]
+    [InlineData(1_000, 0, true)]
+    [InlineData(1_001, 0, false)]
     [InlineData(1, 100, true)]
+    [InlineData(100, 100, false)]
     [InlineData(1, 100_000, false)]
     public void A_mask_with_too_many_or_too_deep_paths_is_rejected(int paths, int depth, bool isValid)
     {
@@ -104,6 +105,19 @@ public sealed class ScheduleMaskTests
         ScheduleMask.MergeMaskedFields(FieldMask.FromString(paths), from, into);
 
         Assert.Equal((job, job), (from.Job, into.Job));
+    }
+
+    [Theory]
+    [InlineData("job.on_dead.delay,job.on_dead.due")]
+    [InlineData("job.on_dead.due,job.on_dead.delay")]
+    public void A_mask_with_both_members_of_a_oneof_sets_the_present_member(string paths)
+    {
+        var from = new ScheduleSpec { Job = new() { OnDead = new() { Delay = new() { Seconds = 5 } } } };
+        var into = new ScheduleSpec { Job = new() { OnDead = new() { Due = new() { Seconds = 7 } } } };
+
+        ScheduleMask.MergeMaskedFields(FieldMask.FromString(paths), from, into);
+
+        Assert.Equal(new JobSpec { Delay = new() { Seconds = 5 } }, into.Job.OnDead);
     }
 
     private static IEnumerable<string> PathsOf(MessageDescriptor message, string prefix) =>
