@@ -18,6 +18,10 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     // Limits the response size, because another node may have to forward it in a single message.
     private const long MaxResponseBytes = 2 << 20;
 
+    // A session can hold far more jobs than one response can carry, so its polls redeliver them in parts. A part is
+    // large enough for a lost response, which can exceed MaxResponseBytes because a free slot always gets a job.
+    private const long MaxResentBytes = 2 * MaxResponseBytes;
+
     private static readonly TimeSpan DrainGracePeriod = TimeSpan.FromSeconds(1);
 
     // Bounds the wait for jobs in transit, because a commit can stall.
@@ -41,8 +45,13 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     {
         var epochUnixMs = await node.GetEpochUnixMsAsync(cancelled);
         ThrowIfSessionQueueDiffers(hello);
-        _session = await node.Runtime.OpenWorkerSessionAsync(
-            client, hello with { AuthorizeResume = () => ThrowIfSessionQueueDiffers(hello) }, this);
+        var limitedHello = hello with
+        {
+            AuthorizeResume = () => ThrowIfSessionQueueDiffers(hello),
+            MaxResentJobs = FieldRanges.PollJobsRequest.Max.Max,
+            MaxResentBytes = MaxResentBytes,
+        };
+        _session = await node.Runtime.OpenWorkerSessionAsync(client, limitedHello, this);
         Seat.Release();
         PollJobsResponse? response = null;
         try

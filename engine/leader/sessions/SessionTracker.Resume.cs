@@ -36,7 +36,7 @@ internal sealed partial class SessionTracker
             FirstOwnToken = all.Select(static lease => lease.Token.Value + 1).DefaultIfEmpty().Max(),
             LostLeaseTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
         };
-        RedeliverMissedLeases(session, session.Connection.SendQueue, leases, hello.HeldTokens);
+        RedeliverMissedLeases(session, session.Connection.SendQueue, leases, hello);
 
         // The worker may have missed a cancellation or a recall while it was disconnected.
         RepeatCancellations(session.Connection, leases);
@@ -88,10 +88,11 @@ internal sealed partial class SessionTracker
     // Resends the session's leases that the reconnecting worker did not report as held, which means that it never
     // received them.
     private void RedeliverMissedLeases(
-        LiveSession session, WorkerSendQueue sendQueue, List<LeaseView> leases, long[] heldTokens)
+        LiveSession session, WorkerSendQueue sendQueue, List<LeaseView> leases, WorkerHello hello)
     {
-        var held = heldTokens.ToHashSet();
-        var missed = leases.Where(lease => !held.Contains(lease.Token.Value));
+        var (held, bytes) = (hello.HeldTokens.ToHashSet(), 0L);
+        var missed = leases.Where(lease => !held.Contains(lease.Token.Value)).Take(hello.MaxResentJobs)
+            .TakeWhile(lease => (bytes += 1L << lease.Run.PayloadSizeLog2) <= hello.MaxResentBytes);
         foreach (var queue in missed.GroupBy(static lease => lease.QueueNumber))
         {
             foreach (var part in queue.Chunk(Limits.MaxRunsPerGrant))

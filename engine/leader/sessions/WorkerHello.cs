@@ -51,6 +51,12 @@ public sealed record WorkerHello(
     /// </summary>
     public bool IsSinglePoll { get; init; }
 
+    /// <summary>The most leases to resend over this connection. The others wait for the next one.</summary>
+    public int MaxResentJobs { get; init; } = int.MaxValue;
+
+    /// <summary>Like <see cref="MaxResentJobs"/>, for the jobs' sizes. It must exceed the largest job.</summary>
+    public long MaxResentBytes { get; init; } = long.MaxValue;
+
     /// <summary>Strict queue order: a queue is served only when all earlier queues are empty.</summary>
     public bool HasStrictQueueOrder { get; init; }
 
