@@ -11,18 +11,20 @@ namespace Sched.Server.Jobs;
 /// <param name="seq">The job that is about to suspend.</param>
 internal sealed class WaitCycleDetector(Replica node, long seq)
 {
-    // The search yields to the node's other work after this many jobs.
-    private const int JobsPerStep = 4_096;
+    // The search yields to the node's other work after it has looked at this many jobs and prerequisites.
+    private const int JobsPerStep = 1_024;
 
-    // Enough for the largest batch. Beyond it the search gives up, and a cycle lasts until a timeout or a cancel.
-    private const int MaxSteps = 2 * Limits.MaxJobsPerBatch / JobsPerStep;
+    // Enough for the largest batch, whose jobs are listed and then visited, and for all their prerequisites. Beyond it
+    // the search gives up, and a cycle lasts until a timeout or a cancel.
+    private const int MaxSteps = ((4 * Limits.MaxJobsPerBatch) + Limits.MaxWaitReferences) / JobsPerStep;
 
     // A longer search takes much time and memory, and must not keep the seats that acks need. A small batch takes one
-    // step for its jobs and one for what they await.
+    // step to list its jobs and one to visit them.
     private const int StepsBeforeScan = 2;
 
     private readonly HashSet<WaitTarget> _seen = [];
     private readonly Stack<(WaitTarget Target, long AfterSeq, WaitTarget Origin)> _pending = [];
+    private bool _isScan;
 
     /// <summary>Returns one of the targets that cannot finish before the job does; null if there is none.</summary>
     /// <exception cref="ThrottledException">The search is long, and too many scans are waiting.</exception>
@@ -42,19 +44,39 @@ internal sealed class WaitCycleDetector(Replica node, long seq)
     /// <exception cref="ThrottledException">The search is long, and too many scans are waiting.</exception>
     public async Task<bool> DoChildrenLeadBackAsync(Seat seat, CancellationToken token)
     {
-        var children = node.Host.Read<WaitTarget[]>(
-            engine => MayBePrerequisite(engine) ? [.. ListChildren(engine, seq)] : []);
+        var children = node.Host.Read(engine => MayBePrerequisite(engine) ? ListChildren(engine, seq) : []);
+        if (children is null)
+        {
+            await BecomeScanAsync(seat, token);
+            await node.Scheduler.YieldAsync();
+            children = node.Host.Read(engine => ListChildren(engine, seq))!;
+        }
+
         return await SearchAsync(children, seat, token) is not null;
     }
 
-    private static IEnumerable<WaitTarget> ListChildren(JobEngine engine, long parent) =>
-        engine.SavedStates.Find(parent) is { GroupCount: > 0 } && engine.Runs.IsLive(parent)
-            ? engine.Families.ListAwaitedChildren(parent, Limits.MaxChildrenPerJob)
-                .Select(static child => new WaitTarget(child, IsBatch: false))
+    // Returns null if the parent has so many children that only a scan may list them.
+    private WaitTarget[]? ListChildren(JobEngine engine, long parent)
+    {
+        var children = engine.SavedStates.Find(parent) is { GroupCount: > 0 } && engine.Runs.IsLive(parent)
+            ? engine.Families.ListAwaitedChildren(parent, _isScan ? Limits.MaxChildrenPerJob : JobsPerStep + 1)
             : [];
+        return _isScan || children.Count <= JobsPerStep
+            ? [.. children.Select(static child => new WaitTarget(child, IsBatch: false))]
+            : null;
+    }
 
     private bool MayBePrerequisite(JobEngine engine) =>
         engine.Waits.MayBePrerequisite(seq, engine.Batches.GetBatchNumberOfRun(seq));
+
+    private async Task BecomeScanAsync(Seat seat, CancellationToken token)
+    {
+        if (!_isScan)
+        {
+            await seat.EnterScanClassAsync(token);
+            _isScan = true;
+        }
+    }
 
     private async Task<WaitTarget?> SearchAsync(WaitTarget[] targets, Seat seat, CancellationToken token)
     {
@@ -63,16 +85,16 @@ internal sealed class WaitCycleDetector(Replica node, long seq)
         {
             if (step == StepsBeforeScan)
             {
-                await seat.EnterScanClassAsync(token);
+                await BecomeScanAsync(seat, token);
             }
 
+            // The first step yields too, because hundreds of requests can arrive at once.
+            await node.Scheduler.YieldAsync();
+            token.ThrowIfCancellationRequested();
             if (node.Host.Read(SearchOneStep) is { } origin)
             {
                 return origin;
             }
-
-            await node.Scheduler.YieldAsync();
-            token.ThrowIfCancellationRequested();
         }
 
         return null;
@@ -80,44 +102,54 @@ internal sealed class WaitCycleDetector(Replica node, long seq)
 
     private WaitTarget? SearchOneStep(JobEngine engine)
     {
-        var (jobs, prerequisites) = (new List<long>(), new List<WaitTarget>());
+        var prerequisites = new List<WaitTarget>();
         for (var work = 0; work < JobsPerStep && _pending.TryPop(out var next);)
         {
-            jobs.Clear();
-            if (!next.Target.IsBatch)
+            if (next.Target.IsBatch)
             {
-                jobs.Add(next.Target.Seq);
-            }
-            else if (engine.Batches.ListJobs(next.Target.Seq, next.AfterSeq, deadOnly: false, JobsPerStep, jobs)
-                is > 0 and var lastSeq)
-            {
-                // The batch's jobs may lie far apart, so a short page can have cost as much as a full one.
-                _pending.Push(next with { AfterSeq = lastSeq });
-                work = JobsPerStep;
+                work += PushPageOfBatch(engine, next.Target, next.AfterSeq, next.Origin);
+                continue;
             }
 
-            if (jobs.Contains(seq))
+            if (next.Target.Seq == seq)
             {
                 return next.Origin;
             }
 
-            prerequisites.Clear();
-            foreach (var job in jobs)
+            if (ListChildren(engine, next.Target.Seq) is not { } children)
             {
-                engine.Waits.ListPrerequisites(job, prerequisites);
-                if (next.Target.IsBatch && engine.SavedStates.Find(job) is { GroupCount: > 0 })
-                {
-                    // One page of a batch can have millions of children, so each parent is searched by itself.
-                    prerequisites.Add(new WaitTarget(job, IsBatch: false));
-                }
+                _pending.Push(next);
+                break;
             }
 
-            prerequisites.AddRange(next.Target.IsBatch ? [] : ListChildren(engine, next.Target.Seq));
-            prerequisites.ForEach(target => Push(target, next.Origin));
-            work += 1 + jobs.Count + prerequisites.Count;
+            prerequisites.Clear();
+            engine.Waits.ListPrerequisites(next.Target.Seq, prerequisites);
+            prerequisites.AddRange(children);
+            foreach (var target in prerequisites)
+            {
+                Push(target, next.Origin);
+            }
+
+            work += 1 + prerequisites.Count;
         }
 
         return null;
+    }
+
+    // Returns the work that it took. The jobs are not remembered as seen, because a batch can have millions.
+    private int PushPageOfBatch(JobEngine engine, WaitTarget batch, long afterSeq, WaitTarget origin)
+    {
+        var jobs = new List<long>();
+        var lastSeq = engine.Batches.ListJobs(batch.Seq, afterSeq, deadOnly: false, JobsPerStep, jobs);
+        if (lastSeq > 0)
+        {
+            _pending.Push((batch, lastSeq, origin));
+        }
+
+        jobs.ForEach(job => _pending.Push((new WaitTarget(job, IsBatch: false), 0, origin)));
+
+        // The batch's jobs may lie far apart, so a short page can have cost as much as a full one.
+        return lastSeq > 0 ? JobsPerStep : 1 + jobs.Count;
     }
 
     private void Push(WaitTarget target, WaitTarget origin)
