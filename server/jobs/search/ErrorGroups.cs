@@ -14,7 +14,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
 
     private const int MaxExtraSchedulesPerGroup = 10;
 
-    private readonly Dictionary<(string Fingerprint, uint Queue), Group> _groups = [];
+    private readonly Dictionary<(string Fingerprint, string Queue), Group> _groups = [];
 
     public int GroupCount => _groups.Count;
 
@@ -23,7 +23,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
         {
             Fingerprint = group.Key.Fingerprint,
             Type = group.Value.Type,
-            Queue = node.Host.Read(engine => engine.Queues.GetView(group.Key.Queue).Name),
+            Queue = group.Key.Queue,
             Error = group.Value.NewestError,
             Count = group.Value.Count,
             FailedPermanently = group.Value.PermanentFailureCount,
@@ -55,9 +55,12 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
     {
         var (type, error) = (JobBody.Read(job.Job.Spec.Body).Type, job.ErrorOrResultText);
         var fingerprint = ErrorFingerprinter.ComputeFingerprint(type, error);
-        if (!_groups.TryGetValue((fingerprint, job.QueueId), out var group))
+
+        // The queue is identified by its name, which it shares with any deleted queue that it has replaced.
+        var key = (fingerprint, node.Host.Read(engine => engine.Queues.GetView(job.QueueId).Name));
+        if (!_groups.TryGetValue(key, out var group))
         {
-            _groups[(fingerprint, job.QueueId)] = group = new Group { Type = type };
+            _groups[key] = group = new Group { Type = type };
         }
 
         group.Count++;

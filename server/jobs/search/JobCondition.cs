@@ -223,6 +223,10 @@ internal sealed class JobCondition
     /// <summary>Whether the search covers leased jobs that are prefetched, or those that are not.</summary>
     public bool MatchesPrefetchState(bool isPrefetched) => isPrefetched ? !_filter.Running : !_filter.Prefetched;
 
+    /// <summary>The queues that the search covers, including deleted ones.</summary>
+    public uint[] ListQueues(JobEngine engine) =>
+        QueueId != 0 ? QueueIds : [.. engine.Queues.ListNumbersInNamespace(NamespaceId)];
+
     /// <summary>Whether the search covers a queue.</summary>
     public bool MatchesQueue(uint queue, JobEngine engine) =>
         QueueId == 0 ? engine.Queues.GetNamespaceNumber(queue) == NamespaceId : QueueIds.Contains(queue);

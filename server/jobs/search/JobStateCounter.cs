@@ -25,8 +25,7 @@ internal sealed class JobStateCounter(Replica node, JobCondition condition)
 
     public async Task<IReadOnlyDictionary<RunState, long>> CountByStateAsync()
     {
-        var numbers = node.Host.Read(engine =>
-            condition.QueueId != 0 ? condition.QueueIds : engine.Queues.ListNumbersInNamespace(condition.NamespaceId));
+        var numbers = node.Host.Read(condition.ListQueues);
         var prefetched = condition.FiltersByPrefetchState ? PrefetchedJobs.CountIdleLeasesByQueue(node) : [];
         foreach (var chunk in numbers.Chunk(QueuesPerLock))
         {

@@ -113,6 +113,11 @@ public sealed class JobFilterTests
         await FindsAsync(script, new() { Queue = "default" }, "ready", "second", "first");
         await FindsAsync(script, new() { Queue = "default", Failed = true }, "second", "first");
         await FindsAsync(script, new() { Queue = "default", States = [JobState.Ready] }, "ready");
+        var errors = await client.CountErrorsAsync(new() { Queue = "default", Failed = true });
+        Assert.Equal(("default", 2), Assert.Single(errors.Errors.Select(static group => (group.Queue, group.Count))));
+        var stats = await new V1.JobService.JobServiceClient(client.Invoker)
+            .GetJobTypeStatsAsync(new() { Queue = "default" });
+        Assert.Equal(2, Assert.Single(stats.JobTypes).Current.Dead);
     });
 
     // The first step of 256 jobs creates the queue again.
