@@ -81,7 +81,12 @@ public sealed record DaysSpec(int IntervalDays, IReadOnlyList<string> TimesOfDay
 
 /// <summary>A recurrence rule of RFC 5545, with its DTSTART if it has one.</summary>
 /// <param name="Text">The rule, such as <c>DTSTART:20260101T090000;FREQ=MONTHLY;BYDAY=-1FR</c>.</param>
-public sealed record RRuleSpec(string Text) : TimeSpec;
+public sealed record RRuleSpec(string Text) : TimeSpec
+{
+    /// <summary>Estimates the most expanded times that the compiled rule keeps in memory.</summary>
+    /// <exception cref="CalendarException">The rule is not valid.</exception>
+    public long EstimateStoredTimes() => RRuleTimes.EstimateStoredTimes(Text);
+}
 
 /// <summary>One point in time.</summary>
 /// <param name="Text">A time with an offset, or without one in the schedule's time zone.</param>

@@ -180,6 +180,8 @@ public readonly record struct PlanningRequest(
     /// <summary>See <see cref="ScheduleStep.ReplacedFireTimeMs"/>.</summary>
     public long? ReplacedFireTimeMs { get; init; }
 
+    public uint NamespaceNumber { get; init; }
+
     /// <summary>The due time of the last planned catch-up run; 0 for none.</summary>
     public long LastCatchUpDueMs { get; init; }
 

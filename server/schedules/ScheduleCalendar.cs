@@ -18,13 +18,13 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 {
     private const int MaxCachedSchedules = 10_000;
 
-    // Replaced definitions stay in the cache, and no quota counts them. Ordinary schedules reach the count limit first.
+    // Replaced definitions stay in the cache, and no quota counts them.
     private const long MaxCachedBytes = 32 << 20;
 
-    // Upper estimates of what the cache keeps. An RRULE keeps up to 10,000 expanded times.
+    // Upper estimates of what the cache keeps. An RRULE also keeps expanded times.
     private const int BytesPerEncodedByte = 4;
     private const int BytesPerRule = 512;
-    private const int BytesPerRRule = 80_000;
+    private const int BytesPerRRule = 1_024;
 
     // Limits on calendar search steps for a quick read (a few milliseconds) and for a normal read. The normal limit is
     // higher than the validation limit, because a schedule may have to catch up after a long outage.
@@ -122,12 +122,15 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 
             // Copy the key: a slice would keep the whole record in memory.
             _compiledSchedules.Add((owner, ByteString.CopyFrom(times.Span), revision), schedule);
-            _cachedBytes += (BytesPerEncodedByte * times.Length) + (BytesPerRRule * stored.Times.Rrule.Count)
-                + (BytesPerRule * (stored.Times.Cron.Count + stored.Times.Every.Count + stored.Times.At.Count));
+            _cachedBytes += (BytesPerEncodedByte * times.Length) + EstimateRuleBytes(stored.Times);
         }
 
         return schedule;
     }
+
+    private static long EstimateRuleBytes(V1.ScheduleTimes times) =>
+        (BytesPerRule * (times.Cron.Count + times.Every.Count + times.At.Count))
+        + times.Rrule.Sum(static rule => BytesPerRRule + (sizeof(long) * new RRuleSpec(rule).EstimateStoredTimes()));
 
     private void ClearCache()
     {

@@ -31,6 +31,9 @@ internal sealed class ParsedRRule
     /// <summary>DTSTART as local time. Default: 1970-01-01T00:00.</summary>
     public DateTime DtStart { get; private set; } = DateTime.UnixEpoch;
 
+    /// <summary>The value of COUNT; 0 if the rule has none.</summary>
+    public int Count { get; private set; }
+
     public bool HasCount => _partsByName.ContainsKey("COUNT");
 
     public int Interval { get; private set; } = 1;
@@ -151,6 +154,7 @@ internal sealed class ParsedRRule
                     break;
                 case "COUNT":
                     ValidateNumber(name, value, 1, Limits.MaxRRuleCount, isSigned: false);
+                    Count = int.Parse(value, CultureInfo.InvariantCulture);
                     break;
                 case "UNTIL":
                     var until = ReadDateTime(name, value, FindPartPosition(name), endOfDay: true);

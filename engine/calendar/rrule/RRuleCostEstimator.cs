@@ -16,19 +16,20 @@ internal sealed class RRuleCostEstimator(ParsedRRule text)
     private const int SkippedPeriodsPerStep = 16;
 
     private readonly long _periodSeconds = text.Interval * EpochDays.SecondsPerDay * text.DaysPerPeriod;
+    private readonly long _start = (text.DtStart.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
 
-    public long StepsPerPeriod { get; } = StepsPerCandidate * CountCandidateDays(text) * text.TimesOfDayCount;
+    public long MaxTimesPerPeriod { get; } = CountCandidateDays(text) * text.TimesOfDayCount;
+
+    public long StepsPerPeriod => StepsPerCandidate * MaxTimesPerPeriod;
 
     /// <summary>Estimated cost, in steps, of finding the first occurrence.</summary>
-    public long EstimateStepsToFirst(long from)
-    {
-        var start = (text.DtStart.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
-        return StepsPerLookup + StepsPerPeriod + (Math.Max(0, from - start) / _periodSeconds / SkippedPeriodsPerStep);
-    }
+    public long EstimateStepsToFirst(long from) =>
+        StepsPerLookup + StepsPerPeriod + (Math.Max(0, from - _start) / _periodSeconds / SkippedPeriodsPerStep);
 
     /// <summary>The number of steps needed to advance from one occurrence to the next.</summary>
-    public long EstimateStepsBetween(long last, long next) =>
-        StepsPerOccurrence + (((next / _periodSeconds) - (last / _periodSeconds)) * StepsPerPeriod);
+    /// <remarks>The periods before DTSTART cost nothing, because Ical.Net does not generate them.</remarks>
+    public long EstimateStepsBetween(long last, long next) => StepsPerOccurrence
+        + (((next / _periodSeconds) - (Math.Min(Math.Max(last, _start), next) / _periodSeconds)) * StepsPerPeriod);
 
     private static long CountCandidateDays(ParsedRRule text)
     {

@@ -10,6 +10,9 @@ namespace Sched.Calendar;
 /// </summary>
 internal sealed class RRuleTimes : LocalTimes
 {
+    // The factor by which a backward search enlarges its window.
+    private const int WindowGrowth = 8;
+
     private readonly ParsedRRule _parsedRule;
     private readonly RRuleCostEstimator _costEstimator;
     private readonly StepBudget? _stepBudget;
@@ -57,6 +60,15 @@ internal sealed class RRuleTimes : LocalTimes
         return hasCount ? new ListedTimes(first) : rule;
     }
 
+    /// <inheritdoc cref="RRuleSpec.EstimateStoredTimes"/>
+    public static long EstimateStoredTimes(string text)
+    {
+        var rule = ParsedRRule.Parse(text);
+        return rule.HasCount
+            ? rule.Count
+            : Math.Max(Limits.RRuleTimesPerPage, WindowGrowth * new RRuleCostEstimator(rule).MaxTimesPerPeriod);
+    }
+
     public override long FindAtOrAfter(long local)
     {
         local = Math.Max(local, 0);
@@ -97,7 +109,7 @@ internal sealed class RRuleTimes : LocalTimes
         // Ical.Net can only search forwards, so expand the rule over a window that ends at the given time, and enlarge
         // the window until it contains a match.
         var days = Math.Clamp(Limits.RRuleTimesPerPage / _parsedRule.TimesOfDayCount, 2, 64);
-        for (var span = days * EpochDays.SecondsPerDay; ; span *= 8)
+        for (var span = days * EpochDays.SecondsPerDay; ; span *= WindowGrowth)
         {
             var from = Math.Max(0, local - span);
             var times = ExpandOccurrences(from, local, int.MaxValue);
@@ -131,7 +143,7 @@ internal sealed class RRuleTimes : LocalTimes
             {
                 var local = (occurrence.Period.StartTime.Value.Ticks - DateTime.UnixEpoch.Ticks)
                     / TimeSpan.TicksPerSecond;
-                _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsBetween(Math.Min(last, local), local));
+                _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsBetween(last, local));
                 last = local;
                 if (local > to || times.Count == maxTimes)
                 {

@@ -88,6 +88,7 @@ public sealed class PlanningQueries
         row.ScheduleId, row.Revision, afterMs, row.PausedUntilMs, ScheduleTable.MaxArmedOccurrences - armedCount,
         row.IsBackfill)
     {
+        NamespaceNumber = row.NamespaceId,
         LastCatchUpDueMs = _schedules.History.GetHistory(in row).LastCatchUpDueMs,
         LastRunFinishedAtMs = _schedules.History.GetHistory(in row).LastFinishedMs,
         Calendar = _schedules.Calendars.FindForSchedule(in row),

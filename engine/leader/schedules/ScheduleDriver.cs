@@ -8,7 +8,7 @@ namespace Sched.Leader;
 /// <summary>
 /// Plans the next occurrences of schedules. The engine tracks which schedules need planning, so a new leader resumes
 /// where the previous leader stopped. Fire times are computed on a separate scheduler. Schedules that are expensive to
-/// compute are planned one at a time, so that other schedules wait for at most one of them.
+/// compute are planned one at a time, so that other schedules wait for at most one of them. Namespaces take turns.
 /// </summary>
 internal sealed partial class ScheduleDriver(
     EngineHost host,
@@ -36,7 +36,7 @@ internal sealed partial class ScheduleDriver(
     private static readonly TimeSpan MaxTopUpDelay = TimeSpan.FromSeconds(45);
 
     private readonly HashSet<long> _scheduleIdsInProgress = [];
-    private readonly Queue<PlanningBlock> _expensiveBlocks = new();
+    private readonly RoundRobinQueue<uint, PlanningBlock> _expensiveBlocks = new();
     private bool _isPlanningExpensiveBlocks;
     private bool _isLeading;
     private bool _isScanScheduled;
@@ -259,7 +259,8 @@ internal sealed partial class ScheduleDriver(
         foreach (var schedule in expensive.Where(_ => _isLeading))
         {
             _scheduleIdsInProgress.Add(schedule.ScheduleSeq);
-            _expensiveBlocks.Enqueue(block with { Requests = [schedule], IsRetryWithLargerBudget = true });
+            _expensiveBlocks.Enqueue(
+                schedule.NamespaceNumber, block with { Requests = [schedule], IsRetryWithLargerBudget = true });
         }
 
         if (!_isPlanningExpensiveBlocks)
@@ -271,10 +272,10 @@ internal sealed partial class ScheduleDriver(
     private async Task PlanExpensiveBlocksAsync(ICalendar calendar)
     {
         _isPlanningExpensiveBlocks = true;
-        while (_expensiveBlocks.TryDequeue(out var block))
+        while (_expensiveBlocks.Count > 0)
         {
             _runningBlockCount++;
-            await ProcessBlockAsync(calendar, block);
+            await ProcessBlockAsync(calendar, _expensiveBlocks.Dequeue());
         }
 
         _isPlanningExpensiveBlocks = false;

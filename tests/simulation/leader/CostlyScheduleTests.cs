@@ -40,6 +40,33 @@ public sealed class CostlyScheduleTests : IDisposable
         Assert.Equal(Schedules, _plannedTogether.Sum());
     }
 
+    [Fact]
+    public void A_costly_schedule_does_not_wait_for_all_those_of_another_namespace()
+    {
+        var planned = new List<long>();
+        _leader.Applied += applied => planned.AddRange(applied.Entry.Commands.OfType<PlanOccurrences>()
+            .SelectMany(static next => next.Steps).Select(static step => step.Schedule));
+        _leader.Run(async () =>
+        {
+            await _leader.Runtime.ProposeAsync("test", new PutNamespace("other", CreateQueues: true));
+            await PutCostlyAsync(JobEngine.DefaultNamespace, 100);
+            await PutCostlyAsync("other", 1);
+            await _leader.PauseAsync(TimeSpan.FromSeconds(10));
+        });
+
+        Assert.Equal(101, planned.Count);
+        Assert.InRange(planned.IndexOf(planned.Max()), 0, 10);
+
+        Task PutCostlyAsync(string ns, int count) => _leader.Runtime.ProposeAsync("test", new PutSchedules(ns, ["q"], [
+            .. Enumerable.Range(0, count).Select(static i => new ScheduleSpec
+            {
+                Name = BitConverter.GetBytes(i + 1),
+                Job = new NewJob { ContentHash = 1 },
+                Definition = SlowCalendar.Costly,
+            }),
+        ]));
+    }
+
     /// <summary>A calendar that is slow for some definitions.</summary>
     private sealed class SlowCalendar : ICalendar
     {

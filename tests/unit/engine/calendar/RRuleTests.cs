@@ -106,6 +106,12 @@ public sealed class RRuleTests
     ];
 
     [Theory]
+    [InlineData("DTSTART:20270101T090000;FREQ=DAILY;COUNT=10000", 10_000)]
+    [InlineData("FREQ=DAILY", 256)]
+    public void A_rule_stores_all_its_times_if_it_has_a_count_and_otherwise_a_page(string rule, long times) =>
+        Assert.Equal(times, new RRuleSpec(rule).EstimateStoredTimes());
+
+    [Theory]
     [MemberData(nameof(Hostile))]
     public void Very_expensive_rules_stop_at_the_step_limit(string rule)
     {

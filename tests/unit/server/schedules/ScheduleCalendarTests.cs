@@ -11,11 +11,13 @@ public sealed class ScheduleCalendarTests
     [Theory]
     [InlineData("0 0 1 1 *", 1, 9_000, true)]
     [InlineData("0 0 1 1 *", 100, 1_000, false)]
-    [InlineData("FREQ=YEARLY", 1, 1_000, false)]
+    [InlineData("FREQ=YEARLY", 1, 2_000, true)]
+    [InlineData("DTSTART:20270101T090000;FREQ=DAILY;COUNT=5", 5, 200, true)]
+    [InlineData("FREQ=YEARLY;BYDAY=MO;BYHOUR=1,2,3,4,5,6,7,8,9,10", 1, 200, false)]
     public void Many_large_definitions_evict_a_cached_schedule(string rule, int rules, int definitions, bool isKept)
     {
         var (calendar, times) = (new ScheduleCalendar(), new ScheduleTimes());
-        (rule.StartsWith("FREQ", StringComparison.Ordinal) ? times.Rrule : times.Cron)
+        (rule.Contains("FREQ", StringComparison.Ordinal) ? times.Rrule : times.Cron)
             .Add(Enumerable.Repeat(rule, rules));
 
         var first = Parse(0);
@@ -31,5 +33,20 @@ public sealed class ScheduleCalendarTests
             times.End = new() { Seconds = 7_000_000_000 + number };
             return calendar.ParseSchedule(new ScheduleSpec { Name = "default/s", Times = times }.ToByteArray());
         }
+    }
+
+    [Theory]
+    [InlineData("FREQ=DAILY")]
+    [InlineData("FREQ=DAILY;BYHOUR=0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19,20,21,22,23")]
+    [InlineData("FREQ=WEEKLY;BYDAY=MO,FR")]
+    public void A_rule_with_a_recent_start_is_not_expensive(string rule)
+    {
+        var times = new ScheduleTimes { Rrule = { $"DTSTART:20270101T090000;{rule}" } };
+        var start = new DateTimeOffset(2027, 1, 1, 9, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+
+        var schedule = new ScheduleCalendar()
+            .ParseSchedule(new ScheduleSpec { Name = "default/s", Times = times }.ToByteArray(), isQuick: true);
+
+        Assert.Equal((true, start), (schedule.TryGetNext(0, out var first), first));
     }
 }
