@@ -40,10 +40,13 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
     private readonly StepBudget _stepBudget = new(0);
     private ZoneData _timeZoneData = ZoneData.Embedded;
     private long _cachedBytes;
+    private long _maxSteps;
 
     public InstallTimeZoneData? DefaultTimeZoneData => own;
 
     public bool IsOverBudget => _stepBudget.RemainingSteps == 0;
+
+    public long UsedSteps => _maxSteps - _stepBudget.RemainingSteps;
 
     public void SetTimeZoneData(in ZoneFile zones)
     {
@@ -57,7 +60,8 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 
     public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
     {
-        _stepBudget.Reset(isQuick ? MaxQuickReadSteps : MaxSearchSteps);
+        _maxSteps = isQuick ? MaxQuickReadSteps : MaxSearchSteps;
+        _stepBudget.Reset(_maxSteps);
         var times = ExtractTimesField(definition);
         var schedule = _compiledSchedules.TryGetValue(("", times, holidays?.Revision ?? 0), out var known)
             ? known

@@ -31,6 +31,9 @@ internal sealed class ParsedRRule
     /// <summary>DTSTART as local time. Default: 1970-01-01T00:00.</summary>
     public DateTime DtStart { get; private set; } = DateTime.UnixEpoch;
 
+    /// <summary>UNTIL as local time. Default: the end of the year 9999, where Ical.Net stops.</summary>
+    public DateTime Until { get; private set; } = DateTime.MaxValue;
+
     /// <summary>The value of COUNT; 0 if the rule has none.</summary>
     public int Count { get; private set; }
 
@@ -157,8 +160,8 @@ internal sealed class ParsedRRule
                     Count = int.Parse(value, CultureInfo.InvariantCulture);
                     break;
                 case "UNTIL":
-                    var until = ReadDateTime(name, value, FindPartPosition(name), endOfDay: true);
-                    _partsByName[name] = until.ToString("yyyyMMdd'T'HHmmss", CultureInfo.InvariantCulture);
+                    Until = ReadDateTime(name, value, FindPartPosition(name), endOfDay: true);
+                    _partsByName[name] = Until.ToString("yyyyMMdd'T'HHmmss", CultureInfo.InvariantCulture);
                     break;
                 case "WKST" when WeekdayCodes.Contains(value):
                     break;

@@ -16,7 +16,7 @@ internal sealed class RRuleCostEstimator(ParsedRRule text)
     private const int SkippedPeriodsPerStep = 16;
 
     private readonly long _periodSeconds = text.Interval * EpochDays.SecondsPerDay * text.DaysPerPeriod;
-    private readonly long _start = (text.DtStart.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
+    private readonly long _start = ToLocalSeconds(text.DtStart);
 
     public long MaxTimesPerPeriod { get; } = CountCandidateDays(text) * text.TimesOfDayCount;
 
@@ -30,6 +30,13 @@ internal sealed class RRuleCostEstimator(ParsedRRule text)
     /// <remarks>The periods before DTSTART cost nothing, because Ical.Net does not generate them.</remarks>
     public long EstimateStepsBetween(long last, long next) => StepsPerOccurrence
         + (((next / _periodSeconds) - (Math.Min(Math.Max(last, _start), next) / _periodSeconds)) * StepsPerPeriod);
+
+    /// <summary>The cost of a search after the last occurrence, up to the rule's end or a number of periods.</summary>
+    public long EstimateStepsToEnd(long last, int maxPeriods) =>
+        Math.Min(EstimateStepsBetween(last, ToLocalSeconds(text.Until)), maxPeriods * StepsPerPeriod);
+
+    public static long ToLocalSeconds(DateTime time) =>
+        (time.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
 
     private static long CountCandidateDays(ParsedRRule text)
     {

@@ -134,20 +134,19 @@ internal sealed class RRuleTimes : LocalTimes
         var maxPeriods = (int)Math.Min(
             _maxSearchPeriods,
             1 + ((_stepBudget?.RemainingSteps ?? long.MaxValue - 1) / _costEstimator.StepsPerPeriod));
+        var last = from;
         try
         {
             var begin = ToDateTime(from - 1 < 0 ? 0 : from - 1);
             var options = new EvaluationOptions { MaxUnmatchedIncrementsLimit = maxPeriods };
-            var last = from;
             foreach (var occurrence in CreateIcalEvent().GetOccurrences(new CalDateTime(begin, null), options))
             {
-                var local = (occurrence.Period.StartTime.Value.Ticks - DateTime.UnixEpoch.Ticks)
-                    / TimeSpan.TicksPerSecond;
+                var local = RRuleCostEstimator.ToLocalSeconds(occurrence.Period.StartTime.Value);
                 _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsBetween(last, local));
                 last = local;
                 if (local > to || times.Count == maxTimes)
                 {
-                    break;
+                    return [.. times];
                 }
 
                 if (local >= from && (times.Count == 0 || local > times[^1]))
@@ -161,10 +160,7 @@ internal sealed class RRuleTimes : LocalTimes
             // Ical.Net hit the iteration limit. If the search already covered all supported years, the rule never fires
             // again.
             _stepBudget?.ConsumeSteps(maxPeriods * _costEstimator.StepsPerPeriod);
-            if (!_searchCoversAllYears)
-            {
-                throw TooManyStepsError();
-            }
+            return _searchCoversAllYears ? [.. times] : throw TooManyStepsError();
         }
         catch (EvaluationOutOfRangeException)
         {
@@ -176,6 +172,12 @@ internal sealed class RRuleTimes : LocalTimes
             throw new CalendarException(
                 CalendarError.Invalid, "RRULE", 0,
                 $"'{_parsedRule.NormalizedRule}' cannot be expanded: {error.Message}");
+        }
+
+        // Unless it has reached COUNT, Ical.Net has searched in vain until the rule's end.
+        if (!_parsedRule.HasCount || times.Count < _parsedRule.Count)
+        {
+            _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsToEnd(last, maxPeriods));
         }
 
         return [.. times];

@@ -10,6 +10,10 @@ namespace Sched.Leader;
 internal sealed partial class BlockPlanner(
     IPayloadReader reader, LeaderClock clock, SerialScheduler scheduler, ILogger logger)
 {
+    // Once a namespace has used this many calendar steps in a block, its other schedules count as expensive. That is
+    // enough for a full block of ordinary RRULEs.
+    private const long MaxStepsPerNamespace = 350_000;
+
     /// <returns>
     /// One planning result per schedule, to be proposed to the log, and the schedules that were skipped because they
     /// are too expensive to compute.
@@ -26,7 +30,7 @@ internal sealed partial class BlockPlanner(
         ICalendar calendar, PlanningBlock block, JobRecord[] records, long nowMs)
     {
         var (steps, count) = (new ScheduleStep[records.Length], 0);
-        var expensive = new List<PlanningRequest>();
+        var (expensive, usedSteps) = (new List<PlanningRequest>(), new Dictionary<uint, long>());
         calendar.SetTimeZoneData(block.TimeZoneData);
         for (var i = 0; i < records.Length; i++)
         {
@@ -38,7 +42,16 @@ internal sealed partial class BlockPlanner(
             }
 
             var request = block.Requests[i];
-            if (Plan(calendar, in template, in request, block, nowMs) is { } step)
+            var stepsSoFar = usedSteps.GetValueOrDefault(request.NamespaceNumber);
+            if (stepsSoFar >= MaxStepsPerNamespace)
+            {
+                expensive.Add(request);
+                continue;
+            }
+
+            var planned = Plan(calendar, in template, in request, block, nowMs);
+            usedSteps[request.NamespaceNumber] = stepsSoFar + calendar.UsedSteps;
+            if (planned is { } step)
             {
                 if (step.Calendar is null && request.Calendar is { } used)
                 {

@@ -18,6 +18,9 @@ public interface ICalendar
     /// </summary>
     bool IsOverBudget { get; }
 
+    /// <summary>The work since the last schedule began to be parsed, in steps of about a microsecond.</summary>
+    long UsedSteps => 0;
+
     /// <summary>
     /// Parses a definition. The returned schedule is valid until the next call. If the definition is invalid, either
     /// this method or the schedule's methods throw.

@@ -32,7 +32,8 @@ internal static class JobTypeReport
     public static async Task<GetJobTypeStatsResponse> ComputeStatsAsync(
         Replica node, JobCondition condition, long windowMs, long epochUnixMs)
     {
-        var (queues, newest) = node.Host.Read(engine => (condition.ListQueues(engine), engine.History.LastOutcomeNumber));
+        var (queues, newest) =
+            node.Host.Read(engine => (condition.ListQueues(engine), engine.History.LastOutcomeNumber));
         var sampler = new WindowSampler(node, [.. queues], epochUnixMs);
         var end = new HistoryPosition(node.Runtime.NowMs, newest + 1);
         var middle = await sampler.FindHistoryPositionAsync(end.TimeMs - windowMs);

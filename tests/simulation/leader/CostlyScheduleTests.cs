@@ -12,8 +12,11 @@ public sealed class CostlyScheduleTests : IDisposable
     private const int CostlySchedules = 3;
     private const int Schedules = 700;
 
-    private readonly FaultFreeLeader _leader = new(new SlowCalendar());
+    private readonly SlowCalendar _calendar = new();
+    private readonly FaultFreeLeader _leader;
     private readonly List<int> _plannedTogether = [];
+
+    public CostlyScheduleTests() => _leader = new FaultFreeLeader(_calendar);
 
     public void Dispose() => _leader.Dispose();
 
@@ -49,23 +52,41 @@ public sealed class CostlyScheduleTests : IDisposable
         _leader.Run(async () =>
         {
             await _leader.Runtime.ProposeAsync("test", new PutNamespace("other", CreateQueues: true));
-            await PutCostlyAsync(JobEngine.DefaultNamespace, 100);
-            await PutCostlyAsync("other", 1);
+            await PutAsync(JobEngine.DefaultNamespace, 100, SlowCalendar.Costly);
+            await PutAsync("other", 1, SlowCalendar.Costly);
             await _leader.PauseAsync(TimeSpan.FromSeconds(10));
         });
 
         Assert.Equal(101, planned.Count);
         Assert.InRange(planned.IndexOf(planned.Max()), 0, 10);
+    }
 
-        Task PutCostlyAsync(string ns, int count) => _leader.Runtime.ProposeAsync("test", new PutSchedules(ns, ["q"], [
-            .. Enumerable.Range(0, count).Select(static i => new ScheduleSpec
+    [Theory]
+    [InlineData(500, 1)]
+    [InlineData(4_000, 1 + 212)]
+    public void Schedules_that_are_costly_together_are_planned_alone_beyond_a_budget(int stepsEach, int commands)
+    {
+        _calendar.UsedSteps = stepsEach;
+        _leader.Applied += applied => _plannedTogether.AddRange(
+            applied.Entry.Commands.OfType<PlanOccurrences>().Select(static next => next.Steps.Length));
+        _leader.Run(async () =>
+        {
+            await PutAsync(JobEngine.DefaultNamespace, 300, definition: default);
+            await _leader.PauseAsync(TimeSpan.FromSeconds(10));
+        });
+
+        Assert.Equal((commands, 300), (_plannedTogether.Count, _plannedTogether.Sum()));
+    }
+
+    private async Task PutAsync(string ns, int count, ReadOnlyMemory<byte> definition) =>
+        await _leader.Runtime.ProposeAsync("test", new PutSchedules(ns, ["q"], [
+            .. Enumerable.Range(0, count).Select(i => new ScheduleSpec
             {
                 Name = BitConverter.GetBytes(i + 1),
                 Job = new NewJob { ContentHash = 1 },
-                Definition = SlowCalendar.Costly,
+                Definition = definition,
             }),
         ]));
-    }
 
     /// <summary>A calendar that is slow for some definitions.</summary>
     private sealed class SlowCalendar : ICalendar
@@ -77,6 +98,8 @@ public sealed class CostlyScheduleTests : IDisposable
         public InstallTimeZoneData? DefaultTimeZoneData => null;
 
         public bool IsOverBudget { get; private set; }
+
+        public long UsedSteps { get; set; }
 
         public void SetTimeZoneData(in ZoneFile zones)
         {

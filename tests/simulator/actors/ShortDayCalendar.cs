@@ -20,6 +20,8 @@ internal sealed class ShortDayCalendar : ICalendar
 
     public bool IsOverBudget => _real.IsOverBudget;
 
+    public long UsedSteps => _real.UsedSteps;
+
     /// <summary>The date of a day of the cycle, counted from 0.</summary>
     public static string DateOf(long day) => $"1970-01-{day + 1:00}";
 

@@ -111,6 +111,21 @@ public sealed class RRuleTests
     public void A_rule_stores_all_its_times_if_it_has_a_count_and_otherwise_a_page(string rule, long times) =>
         Assert.Equal(times, new RRuleSpec(rule).EstimateStoredTimes());
 
+    // Each rule has a single occurrence. The first two are then searched for about 1,200 and 9,900 days.
+    [Theory]
+    [InlineData("DTSTART:20280229;FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;UNTIL=20310501", 4_000, 6_000)]
+    [InlineData("DTSTART:20280229;FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYDAY=TU;UNTIL=20550501", 39_000, 41_000)]
+    [InlineData("DTSTART:20280229;FREQ=DAILY;UNTIL=20280229", 1, 200)]
+    [InlineData("DTSTART:20280229;FREQ=DAILY;COUNT=1", 1, 200)]
+    public void The_search_after_the_last_occurrence_uses_steps(string rule, long minSteps, long maxSteps)
+    {
+        var budget = new StepBudget(1_000_000);
+
+        RRuleTimes.Parse(rule, budget);
+
+        Assert.InRange(1_000_000 - budget.RemainingSteps, minSteps, maxSteps);
+    }
+
     [Theory]
     [MemberData(nameof(Hostile))]
     public void Very_expensive_rules_stop_at_the_step_limit(string rule)
