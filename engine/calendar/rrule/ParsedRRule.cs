@@ -44,8 +44,10 @@ internal sealed class ParsedRRule
     /// <summary>Number of times of day in the rule.</summary>
     public long TimesOfDayCount { get; private set; }
 
-    /// <summary>The maximum number of candidate times (days × times of day) in one FREQ period.</summary>
-    public long CandidatesPerPeriod { get; private set; }
+    /// <summary>
+    /// The number of candidates to check on a day without an occurrence: the day, or with BYSETPOS each of its times.
+    /// </summary>
+    public long CandidatesPerEmptyDay => _partsByName.ContainsKey("BYSETPOS") ? TimesOfDayCount : 1;
 
     /// <summary>The rule without DTSTART, with its parts in a fixed order.</summary>
     public string NormalizedRule => string.Join(
@@ -181,8 +183,7 @@ internal sealed class ParsedRRule
         }
 
         TimesOfDayCount = times;
-        CandidatesPerPeriod = times * DaysPerPeriod;
-        if (CandidatesPerPeriod > Limits.MaxRRuleCandidatesPerPeriod)
+        if (times * DaysPerPeriod > Limits.MaxRRuleCandidatesPerPeriod)
         {
             throw CreateError(
                 "RRULE",

@@ -36,7 +36,7 @@ internal sealed class RRuleTimes : LocalTimes
             RRuleFrequency.Monthly => 3_000,
             _ => 300,
         };
-        var affordable = (int)Math.Max(4, Limits.MaxRRuleSearchSteps / text.CandidatesPerPeriod);
+        var affordable = (int)Math.Max(4, Limits.MaxRRuleSearchSteps / text.DaysPerPeriod / text.CandidatesPerEmptyDay);
         _searchCoversAllYears = allPeriods <= affordable;
         _maxSearchPeriods = Math.Min(allPeriods, affordable);
     }
@@ -107,11 +107,12 @@ internal sealed class RRuleTimes : LocalTimes
         }
 
         // Ical.Net can only search forwards, so expand the rule over a window that ends at the given time, and enlarge
-        // the window until it contains a match.
+        // the window until it contains a match. The time after UNTIL has no matches, and would only make it too large.
+        var end = Math.Min(local, RRuleCostEstimator.ToLocalSeconds(_parsedRule.Until));
         var days = Math.Clamp(Limits.RRuleTimesPerPage / _parsedRule.TimesOfDayCount, 2, 64);
         for (var span = days * EpochDays.SecondsPerDay; ; span *= WindowGrowth)
         {
-            var from = Math.Max(0, local - span);
+            var from = Math.Max(0, end - span);
             var times = ExpandOccurrences(from, local, int.MaxValue);
             if (times.Length > 0)
             {
@@ -133,7 +134,7 @@ internal sealed class RRuleTimes : LocalTimes
         _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsToFirst(from));
         var maxPeriods = (int)Math.Min(
             _maxSearchPeriods,
-            1 + ((_stepBudget?.RemainingSteps ?? long.MaxValue - 1) / _costEstimator.StepsPerPeriod));
+            1 + ((_stepBudget?.RemainingSteps ?? long.MaxValue - 1) / _costEstimator.StepsPerEmptyPeriod));
         var last = from;
         try
         {
@@ -159,7 +160,7 @@ internal sealed class RRuleTimes : LocalTimes
         {
             // Ical.Net hit the iteration limit. If the search already covered all supported years, the rule never fires
             // again.
-            _stepBudget?.ConsumeSteps(maxPeriods * _costEstimator.StepsPerPeriod);
+            _stepBudget?.ConsumeSteps(maxPeriods * _costEstimator.StepsPerEmptyPeriod);
             return _searchCoversAllYears ? [.. times] : throw TooManyStepsError();
         }
         catch (EvaluationOutOfRangeException)

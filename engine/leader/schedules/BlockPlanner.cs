@@ -11,7 +11,7 @@ internal sealed partial class BlockPlanner(
     IPayloadReader reader, LeaderClock clock, SerialScheduler scheduler, ILogger logger)
 {
     // Once a namespace has used this many calendar steps in a block, its other schedules count as expensive. That is
-    // enough for a full block of ordinary RRULEs.
+    // enough for a full block of cron patterns, or for 200 RRULEs that are not yet cached.
     private const long MaxStepsPerNamespace = 350_000;
 
     /// <returns>

@@ -8,7 +8,7 @@ namespace Sched.Leader;
 /// <summary>
 /// Plans the next occurrences of schedules. The engine tracks which schedules need planning, so a new leader resumes
 /// where the previous leader stopped. Fire times are computed on a separate scheduler. Schedules that are expensive to
-/// compute are planned one at a time, so that other schedules wait for at most one of them. Namespaces take turns.
+/// compute are planned one at a time, and namespaces take turns, so that none waits for another's whole backlog.
 /// </summary>
 internal sealed partial class ScheduleDriver(
     EngineHost host,

@@ -126,6 +126,50 @@ public sealed class RRuleTests
         Assert.InRange(1_000_000 - budget.RemainingSteps, minSteps, maxSteps);
     }
 
+    // In seconds, each of these intervals overflows 32 bits to a negative number.
+    [Theory]
+    [InlineData("DAILY", 49_710)]
+    [InlineData("WEEKLY", 7_101)]
+    [InlineData("MONTHLY", 1_603)]
+    [InlineData("YEARLY", 135)]
+    public void A_long_interval_does_not_add_steps_to_the_budget(string frequency, int interval)
+    {
+        var budget = new StepBudget(1_000_000);
+
+        RRuleTimes.Parse($"DTSTART:20280101;FREQ={frequency};INTERVAL={interval};BYHOUR={Numbers(24)}", budget)
+            .FindAtOrAfter(2_000_000_000);
+
+        Assert.InRange(1_000_000 - budget.RemainingSteps, 1, 20_000);
+    }
+
+    // Each rule never fires, and Ical.Net generates 200 days or more in each of at least 300 periods to find that out.
+    [Theory]
+    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;BYYEARDAY=", "1")]
+    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;BYWEEKNO=", "1")]
+    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=", "30")]
+    [InlineData("FREQ=MONTHLY;BYDAY=", "6MO")]
+    public void Every_value_of_a_long_list_of_days_uses_steps(string rule, string value)
+    {
+        var budget = new StepBudget(1_000_000);
+
+        Assert.Throws<CalendarException>(
+            () => RRuleTimes.Parse(rule + string.Join(',', Enumerable.Repeat(value, 200)), budget));
+
+        Assert.InRange(1_000_000 - budget.RemainingSteps, 200 * 300, 1_000_000);
+    }
+
+    [Fact]
+    public void The_days_between_occurrences_use_steps_for_their_times_only_with_BYSETPOS()
+    {
+        var rule = $"DTSTART:20280301;FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYHOUR={Numbers(24)};BYMINUTE={Numbers(20)}";
+
+        RRuleTimes.Parse(rule, new StepBudget(20_000));
+        var error = Assert.Throws<CalendarException>(
+            () => RRuleTimes.Parse($"{rule};BYSETPOS=1", new StepBudget(2_000_000)));
+
+        Assert.Equal(CalendarError.BudgetExceeded, error.Error);
+    }
+
     [Theory]
     [MemberData(nameof(Hostile))]
     public void Very_expensive_rules_stop_at_the_step_limit(string rule)

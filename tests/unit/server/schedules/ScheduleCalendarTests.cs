@@ -1,3 +1,4 @@
+using System.Globalization;
 using Google.Protobuf;
 using Sched.Server.Schedules;
 using Sched.V1;
@@ -48,5 +49,28 @@ public sealed class ScheduleCalendarTests
             .ParseSchedule(new ScheduleSpec { Name = "default/s", Times = times }.ToByteArray(), isQuick: true);
 
         Assert.Equal((true, start), (schedule.TryGetNext(0, out var first), first));
+    }
+
+    // Each rule fires 480 times on a matching day. The leader stops a schedule if such a search exceeds its budget.
+    [Theory]
+    [InlineData("DTSTART:20270101;BYMONTH=1;BYMONTHDAY=1;BYDAY=FR", 1, "2027-01-01T23:19Z", "2038-01-01T00:00Z")]
+    [InlineData("DTSTART:20270101;BYMONTH=1;BYMONTHDAY=1;BYDAY=FR;UNTIL=20320101", 3, "2027-01-01T23:19Z", null)]
+    [InlineData("DTSTART:20200101;BYMONTH=1;BYMONTHDAY=1", 20, "2027-01-01T23:19Z", "2028-01-01T00:00Z")]
+    [InlineData("DTSTART:20200101;UNTIL=20261231", 1, "2026-12-31T23:19Z", null)]
+    public void Dense_rules_are_searched_across_a_long_gap(string days, int rules, string previous, string? next)
+    {
+        var rule = $"{days};FREQ=DAILY;BYHOUR={Numbers(24)};BYMINUTE={Numbers(20)}";
+        var times = new ScheduleTimes { Rrule = { Enumerable.Repeat(rule, rules) } };
+        var now = ToMs("2027-07-01T00:00Z")!.Value;
+
+        var schedule = new ScheduleCalendar()
+            .ParseSchedule(new ScheduleSpec { Name = "default/s", Times = times }.ToByteArray());
+
+        Assert.Equal(ToMs(next), schedule.TryGetNext(now, out var nextMs) ? nextMs : null);
+        Assert.Equal(ToMs(previous), schedule.TryGetPrevious(now, out var previousMs) ? previousMs : null);
+
+        static string Numbers(int count) => string.Join(',', Enumerable.Range(0, count));
+        static long? ToMs(string? time) =>
+            time is null ? null : DateTimeOffset.Parse(time, CultureInfo.InvariantCulture).ToUnixTimeMilliseconds();
     }
 }
