@@ -16,19 +16,23 @@ internal sealed class RRuleCostEstimator(ParsedRRule text)
     // The number of periods between DTSTART and the requested time that Ical.Net can skip in one step.
     private const int SkippedPeriodsPerStep = 16;
 
+    // The number of list values with which Ical.Net can compare a candidate in one step.
+    private const int ListValuesPerStep = 16;
+
+    private static readonly string[] FilterLists = ["BYMONTH", "BYMONTHDAY", "BYDAY", "BYSETPOS"];
     private static readonly string[] DayLists = ["BYWEEKNO", "BYYEARDAY", "BYMONTHDAY", "BYDAY"];
 
     private readonly long _periodSeconds = (long)text.Interval * EpochDays.SecondsPerDay * text.DaysPerPeriod;
     private readonly long _start = ToLocalSeconds(text.DtStart);
     private readonly long _stepsPerLookup = Math.Max(MinStepsPerLookup, text.NormalizedRule.Length);
+    private readonly long _stepsPerFilter = FilterLists.Sum(text.CountListValues) / ListValuesPerStep;
     private readonly long _checkedDays = Math.Max(CountCandidateDays(text), CountGeneratedDays(text));
 
-    public long MaxTimesPerPeriod { get; } = CountCandidateDays(text) * text.TimesOfDayCount;
-
     /// <summary>The cost of a period without an occurrence.</summary>
-    public long StepsPerEmptyPeriod => StepsPerCandidate * _checkedDays * text.CandidatesPerEmptyDay;
+    public long StepsPerEmptyPeriod =>
+        (StepsPerCandidate * _checkedDays * text.CandidatesPerEmptyDay) + _stepsPerFilter;
 
-    private long StepsPerPeriod => StepsPerCandidate * _checkedDays * text.TimesOfDayCount;
+    private long StepsPerPeriod => (StepsPerCandidate * _checkedDays * text.TimesOfDayCount) + _stepsPerFilter;
 
     /// <summary>Estimated cost, in steps, of finding the first occurrence.</summary>
     public long EstimateStepsToFirst(long from) =>

@@ -6,7 +6,7 @@ namespace Sched.Calendar;
 
 /// <summary>
 /// The local times of an RRULE, expanded by Ical.Net. Each result costs microseconds and allocates kilobytes, so
-/// results are expanded in pages and the last page is cached. <see cref="ZonedTimes"/> handles clock changes.
+/// results are expanded in pages, and recent pages are cached. <see cref="ZonedTimes"/> handles clock changes.
 /// </summary>
 internal sealed class RRuleTimes : LocalTimes
 {
@@ -19,9 +19,10 @@ internal sealed class RRuleTimes : LocalTimes
     private readonly int _maxSearchPeriods;
     private readonly bool _searchCoversAllYears;
 
-    // The cached page of expanded times. Pages are immutable and replaced as a whole, so threads can read it without a
-    // lock.
-    private volatile Page _cachedPage = new(0, -1, []);
+    // Each direction has its own page, because callers alternate between them. Pages are immutable and replaced as a
+    // whole, so threads can read them without a lock.
+    private volatile Page _forwardPage = Page.Empty;
+    private volatile Page _backwardPage = Page.Empty;
 
     private RRuleTimes(ParsedRRule text, StepBudget? budget)
     {
@@ -56,7 +57,7 @@ internal sealed class RRuleTimes : LocalTimes
                 CalendarError.NeverFires, "RRULE", 0, $"'{text}' never fires from 1970 to 2199. Correct the rule.");
         }
 
-        rule._cachedPage = new Page(0, first[0], first);
+        rule._forwardPage = new Page(0, first[0], first);
         return hasCount ? new ListedTimes(first) : rule;
     }
 
@@ -66,27 +67,33 @@ internal sealed class RRuleTimes : LocalTimes
         var rule = ParsedRRule.Parse(text);
         return rule.HasCount
             ? rule.Count
-            : Math.Max(Limits.RRuleTimesPerPage, WindowGrowth * new RRuleCostEstimator(rule).MaxTimesPerPeriod);
+            : Limits.RRuleTimesPerPage + ((CountBackwardPageDays(rule) + 1) * rule.TimesOfDayCount);
     }
 
     public override long FindAtOrAfter(long local)
     {
         local = Math.Max(local, 0);
+        var backward = _backwardPage;
+        if (backward.TryFindAtOrAfter(local, out var found))
+        {
+            return found;
+        }
+
+        local = backward.Covers(local) ? backward.ToLocalSeconds + 1 : local;
         if (local >= Limits.EndUnixSeconds)
         {
             return NoNextMatch;
         }
 
-        var page = _cachedPage;
-        if (!page.TryFindAtOrAfter(local, out var found))
+        var page = _forwardPage;
+        if (!page.TryFindAtOrAfter(local, out found))
         {
             // Start with a small page, because most callers need only one or two results. Grow it as a caller keeps
             // iterating.
             var maxTimes = Math.Clamp(4 * page.Times.Length, 4, Limits.RRuleTimesPerPage);
             var times = ExpandOccurrences(local, Limits.EndUnixSeconds - 1, maxTimes);
             var isLast = times.Length < maxTimes;
-            page = new Page(local, isLast ? Limits.EndUnixSeconds - 1 : times[^1], times);
-            _cachedPage = page;
+            _forwardPage = new Page(local, isLast ? Limits.EndUnixSeconds - 1 : times[^1], times);
             found = times.Length > 0 ? times[0] : NoNextMatch;
         }
 
@@ -101,30 +108,59 @@ internal sealed class RRuleTimes : LocalTimes
         }
 
         local = Math.Min(local, Limits.EndUnixSeconds - 1);
-        if (_cachedPage.TryFindAtOrBefore(local, out var found))
+        var forward = _forwardPage;
+        if (forward.TryFindAtOrBefore(local, out var found))
         {
             return found;
         }
 
-        // Ical.Net can only search forwards, so expand the rule over a window that ends at the given time, and enlarge
-        // the window until it contains a match. The time after UNTIL has no matches, and would only make it too large.
-        var end = Math.Min(local, RRuleCostEstimator.ToLocalSeconds(_parsedRule.Until));
-        var days = Math.Clamp(Limits.RRuleTimesPerPage / _parsedRule.TimesOfDayCount, 2, 64);
-        for (var span = days * EpochDays.SecondsPerDay; ; span *= WindowGrowth)
+        local = forward.Covers(local) ? forward.FromLocalSeconds - 1 : local;
+        if (!_backwardPage.TryFindAtOrBefore(local, out found))
         {
-            var from = Math.Max(0, end - span);
-            var times = ExpandOccurrences(from, local, int.MaxValue);
-            if (times.Length > 0)
-            {
-                _cachedPage = new Page(from, local, times);
-                return times[^1];
-            }
+            var page = _backwardPage = ExpandPageEndingAt(local);
+            found = page.Times.Length > 0 ? page.Times[^1] : NoPreviousMatch;
+        }
 
+        return found;
+    }
+
+    private static long CountBackwardPageDays(ParsedRRule rule) =>
+        Math.Clamp(Limits.RRuleTimesPerPage / rule.TimesOfDayCount, 2, 64);
+
+    // Ical.Net can only search forwards. So enlarge a window until it contains a match, and then halve it until only a
+    // page is left, because a large window can contain far too many times to expand.
+    private Page ExpandPageEndingAt(long local)
+    {
+        var pageSeconds = CountBackwardPageDays(_parsedRule) * EpochDays.SecondsPerDay;
+        var end = Math.Min(local, RRuleCostEstimator.ToLocalSeconds(_parsedRule.Until));
+        var (from, to) = (Math.Max(0, end - pageSeconds), end);
+        var times = ExpandOccurrences(from, local, int.MaxValue);
+        if (times.Length > 0)
+        {
+            return new Page(from, local, times);
+        }
+
+        // From here on, there is no match after 'to'.
+        do
+        {
             if (from == 0)
             {
-                return NoPreviousMatch;
+                return new Page(0, local, []);
             }
+
+            (from, to) = (Math.Max(0, end - (WindowGrowth * (end - from))), from - 1);
         }
+        while (!HasMatchFrom(from));
+
+        while (to - from > pageSeconds)
+        {
+            var middle = (from + to) / 2;
+            (from, to) = HasMatchFrom(middle) ? (middle, to) : (from, middle - 1);
+        }
+
+        return new Page(from, local, ExpandOccurrences(from, to, int.MaxValue));
+
+        bool HasMatchFrom(long start) => ExpandOccurrences(start, to, 1).Length > 0;
     }
 
     /// <summary>The local times in [from, to] in order, at most <paramref name="maxTimes"/>.</summary>
@@ -205,10 +241,14 @@ internal sealed class RRuleTimes : LocalTimes
     /// </summary>
     private sealed record Page(long FromLocalSeconds, long ToLocalSeconds, long[] Times)
     {
+        public static readonly Page Empty = new(0, -1, []);
+
+        public bool Covers(long local) => local >= FromLocalSeconds && local <= ToLocalSeconds;
+
         public bool TryFindAtOrAfter(long local, out long found)
         {
             found = NoNextMatch;
-            if (local < FromLocalSeconds || local > ToLocalSeconds)
+            if (!Covers(local))
             {
                 return false;
             }
@@ -227,7 +267,7 @@ internal sealed class RRuleTimes : LocalTimes
         public bool TryFindAtOrBefore(long local, out long found)
         {
             found = NoPreviousMatch;
-            if (local < FromLocalSeconds || local > ToLocalSeconds)
+            if (!Covers(local))
             {
                 return false;
             }

@@ -107,8 +107,8 @@ public sealed class RRuleTests
 
     [Theory]
     [InlineData("DTSTART:20270101T090000;FREQ=DAILY;COUNT=10000", 10_000)]
-    [InlineData("FREQ=DAILY", 256)]
-    public void A_rule_stores_all_its_times_if_it_has_a_count_and_otherwise_a_page(string rule, long times) =>
+    [InlineData("FREQ=DAILY", 256 + 65)]
+    public void A_rule_stores_all_its_times_if_it_has_a_count_and_otherwise_two_pages(string rule, long times) =>
         Assert.Equal(times, new RRuleSpec(rule).EstimateStoredTimes());
 
     // Each rule has a single occurrence. The first two are then searched for about 1,200 and 9,900 days.
@@ -142,20 +142,21 @@ public sealed class RRuleTests
         Assert.InRange(1_000_000 - budget.RemainingSteps, 1, 20_000);
     }
 
-    // Each rule never fires, and Ical.Net generates 200 days or more in each of at least 300 periods to find that out.
+    // Each rule never fires, and Ical.Net goes through the list in every period until 2199 to find that out.
     [Theory]
-    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;BYYEARDAY=", "1")]
-    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;BYWEEKNO=", "1")]
-    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=", "30")]
-    [InlineData("FREQ=MONTHLY;BYDAY=", "6MO")]
-    public void Every_value_of_a_long_list_of_days_uses_steps(string rule, string value)
+    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;BYYEARDAY=", "1", 60_000)]
+    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;BYWEEKNO=", "1", 60_000)]
+    [InlineData("FREQ=MONTHLY;BYDAY=", "6MO", 600_000)]
+    [InlineData("FREQ=DAILY;BYMONTH=2;BYMONTHDAY=", "30", 1_000_000)]
+    [InlineData("FREQ=DAILY;BYHOUR=1;BYSETPOS=", "2", 1_000_000)]
+    public void Every_value_of_a_long_list_of_days_uses_steps(string rule, string value, long minSteps)
     {
-        var budget = new StepBudget(1_000_000);
+        var budget = new StepBudget(2_000_000);
 
         Assert.Throws<CalendarException>(
             () => RRuleTimes.Parse(rule + string.Join(',', Enumerable.Repeat(value, 200)), budget));
 
-        Assert.InRange(1_000_000 - budget.RemainingSteps, 200 * 300, 1_000_000);
+        Assert.InRange(2_000_000 - budget.RemainingSteps, minSteps, 2_000_000);
     }
 
     [Fact]
@@ -168,6 +169,54 @@ public sealed class RRuleTests
             () => RRuleTimes.Parse($"{rule};BYSETPOS=1", new StepBudget(2_000_000)));
 
         Assert.Equal(CalendarError.BudgetExceeded, error.Error);
+    }
+
+    // The rules fire 144 times a day in their season. The leader searches like this for missed runs with jitter.
+    [Theory]
+    [InlineData("BYMONTH=5,6,7", -1)]
+    [InlineData("BYMONTH=5,6,7", 1)]
+    [InlineData("BYMONTH=1,2,3,4,5,6;UNTIL=20241231", -1)]
+    [InlineData("BYMONTH=1,2,3,4,5,6;UNTIL=20241231", 1)]
+    public void Alternating_searches_out_of_season_use_few_steps(string season, int direction)
+    {
+        var budget = new StepBudget(1_000_000);
+        var rule = RRuleTimes.Parse(
+            $"DTSTART:20200101;FREQ=DAILY;{season};BYHOUR={Numbers(24)};BYMINUTE=0,10,20,30,40,50", budget);
+
+        for (var i = 0; i < 1_000; i++)
+        {
+            rule.FindAtOrBefore(1_800_000_000 + (direction * i));
+            rule.FindAtOrAfter(1_800_000_000 + (direction * i));
+        }
+
+        Assert.InRange(1_000_000 - budget.RemainingSteps, 1, 100_000);
+    }
+
+    [Theory]
+    [InlineData("FREQ=DAILY;BYMONTH=5,6;BYHOUR=0,1,2,3,4,5,6,7,8,23;BYMINUTE=0,20,40,59")]
+    [InlineData("FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29")]
+    [InlineData("FREQ=WEEKLY;INTERVAL=30;BYDAY=MO,SU;BYHOUR=0,23")]
+    [InlineData("FREQ=MONTHLY;BYMONTH=3,9;BYDAY=MO,FR;BYSETPOS=1,-1")]
+    [InlineData("FREQ=YEARLY;BYWEEKNO=1,53;BYDAY=MO,SU")]
+    public void Searches_in_any_order_find_the_times_of_a_forward_iteration(string pattern)
+    {
+        var text = $"DTSTART:20200101;UNTIL=20321231;{pattern}";
+        var (iterated, times) = (RRuleTimes.Parse(text), new List<long>());
+        for (var at = iterated.FindAtOrAfter(0); at != LocalTimes.NoNextMatch; at = iterated.FindAtOrAfter(at + 1))
+        {
+            times.Add(at);
+        }
+
+        var (rule, listed, random) = (RRuleTimes.Parse(text), new ListedTimes(times), new Random(1));
+        for (var (i, at) = (0, 0L); i < 2_000; i++)
+        {
+            at = i % 10 == 0 ? random.NextInt64(1_500_000_000, 2_100_000_000) : at + random.Next(-1, 2);
+            var isForward = random.Next(2) == 0;
+            var expected = isForward ? listed.FindAtOrAfter(at) : listed.FindAtOrBefore(at);
+
+            Assert.Equal(expected, isForward ? rule.FindAtOrAfter(at) : rule.FindAtOrBefore(at));
+            at = expected is LocalTimes.NoNextMatch or LocalTimes.NoPreviousMatch ? at : expected;
+        }
     }
 
     [Theory]

@@ -14,7 +14,7 @@ public sealed class ScheduleCalendarTests
     [InlineData("0 0 1 1 *", 100, 1_000, false)]
     [InlineData("FREQ=YEARLY", 1, 2_000, true)]
     [InlineData("DTSTART:20270101T090000;FREQ=DAILY;COUNT=5", 5, 200, true)]
-    [InlineData("FREQ=YEARLY;BYDAY=MO;BYHOUR=1,2,3,4,5,6,7,8,9,10", 1, 200, false)]
+    [InlineData("FREQ=YEARLY", 50, 200, false)]
     public void Many_large_definitions_evict_a_cached_schedule(string rule, int rules, int definitions, bool isKept)
     {
         var (calendar, times) = (new ScheduleCalendar(), new ScheduleTimes());
