@@ -16,7 +16,12 @@ internal enum RRuleFrequency
 /// </summary>
 internal sealed class ParsedRRule
 {
+    // Ical.Net loses the rest of a period if the next one is after the year 9999. Longer intervals are shortened to
+    // these 1,000 years, which changes no fire time before 2200.
+    private const int MaxIntervalDays = 366_000;
+
     private static readonly string[] SubDailyFrequencies = ["SECONDLY", "MINUTELY", "HOURLY"];
+    private static readonly string[] TimeOfDayLists = ["BYHOUR", "BYMINUTE", "BYSECOND"];
     private static readonly string[] WeekdayCodes = ["SU", "MO", "TU", "WE", "TH", "FR", "SA"];
     private static readonly string[] DateTimeFormats = ["yyyyMMdd'T'HHmmss", "yyyyMMdd"];
 
@@ -45,9 +50,10 @@ internal sealed class ParsedRRule
     public long TimesOfDayCount { get; private set; }
 
     /// <summary>
-    /// The number of candidates to check on a day without an occurrence: the day, or with BYSETPOS each of its times.
+    /// The number of candidates to check on a day of a period without an occurrence: the day itself, or each of its
+    /// times if BYSETPOS can reject a period that has a matching day.
     /// </summary>
-    public long CandidatesPerEmptyDay => _partsByName.ContainsKey("BYSETPOS") ? TimesOfDayCount : 1;
+    public long CandidatesPerEmptyDay { get; private set; }
 
     /// <summary>The rule without DTSTART, with its parts in a fixed order.</summary>
     public string NormalizedRule => string.Join(
@@ -155,7 +161,9 @@ internal sealed class ParsedRRule
                     break;
                 case "INTERVAL":
                     ValidateNumber(name, value, 1, 100_000, isSigned: false);
-                    Interval = int.Parse(value, CultureInfo.InvariantCulture);
+                    var periods = int.Parse(value, CultureInfo.InvariantCulture);
+                    Interval = Math.Min(periods, MaxIntervalDays / DaysPerPeriod);
+                    _partsByName[name] = Interval.ToString(CultureInfo.InvariantCulture);
                     break;
                 case "COUNT":
                     ValidateNumber(name, value, 1, Limits.MaxRRuleCount, isSigned: false);
@@ -170,7 +178,7 @@ internal sealed class ParsedRRule
                 default:
                     var count = ValidateByList(name, value);
                     product *= count;
-                    times *= name is "BYHOUR" or "BYMINUTE" or "BYSECOND" ? count : 1;
+                    times *= TimeOfDayLists.Contains(name) ? count : 1;
                     break;
             }
 
@@ -183,6 +191,7 @@ internal sealed class ParsedRRule
         }
 
         TimesOfDayCount = times;
+        CandidatesPerEmptyDay = CanSetPositionsRejectMatchingDays() ? times : 1;
         if (times * DaysPerPeriod > Limits.MaxRRuleCandidatesPerPeriod)
         {
             throw CreateError(
@@ -191,6 +200,16 @@ internal sealed class ParsedRRule
                 $"The times of day produce more than {Limits.MaxRRuleCandidatesPerPeriod} candidates per period. Use "
                 + "fewer, or a shorter period.");
         }
+    }
+
+    // A matching day has every time of day, so a position up to their number always selects an occurrence.
+    private bool CanSetPositionsRejectMatchingDays()
+    {
+        var times = TimeOfDayLists.Aggregate(1, (product, list) => product * ReadNumbers(list).Distinct().Count());
+        return ReadNumbers("BYSETPOS").All(position => Math.Abs(position) > times);
+
+        IEnumerable<int> ReadNumbers(string list) => _partsByName.GetValueOrDefault(list, "0").Split(',')
+            .Select(static number => int.Parse(number, CultureInfo.InvariantCulture));
     }
 
     /// <summary>The length of a BY list; 0 if the rule omits it.</summary>

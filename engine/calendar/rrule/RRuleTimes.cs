@@ -13,6 +13,9 @@ internal sealed class RRuleTimes : LocalTimes
     // The factor by which a backward search enlarges its window.
     private const int WindowGrowth = 8;
 
+    // The most times that a backward search expands to find out whether a large window has few or many.
+    private const int TimesPerProbe = 16;
+
     private readonly ParsedRRule _parsedRule;
     private readonly RRuleCostEstimator _costEstimator;
     private readonly StepBudget? _stepBudget;
@@ -134,33 +137,27 @@ internal sealed class RRuleTimes : LocalTimes
         var pageSeconds = CountBackwardPageDays(_parsedRule) * EpochDays.SecondsPerDay;
         var end = Math.Min(local, RRuleCostEstimator.ToLocalSeconds(_parsedRule.Until));
         var (from, to) = (Math.Max(0, end - pageSeconds), end);
-        var times = ExpandOccurrences(from, local, int.MaxValue);
+        var times = ExpandOccurrences(from, to, int.MaxValue);
         if (times.Length > 0)
         {
             return new Page(from, local, times);
         }
 
         // From here on, there is no match after 'to'.
-        do
+        while (times.Length == 0 && from > 0)
         {
-            if (from == 0)
-            {
-                return new Page(0, local, []);
-            }
-
             (from, to) = (Math.Max(0, end - (WindowGrowth * (end - from))), from - 1);
+            times = ExpandOccurrences(from, to, TimesPerProbe);
         }
-        while (!HasMatchFrom(from));
 
-        while (to - from > pageSeconds)
+        while (times.Length == TimesPerProbe && to - from > pageSeconds)
         {
             var middle = (from + to) / 2;
-            (from, to) = HasMatchFrom(middle) ? (middle, to) : (from, middle - 1);
+            var later = ExpandOccurrences(middle, to, TimesPerProbe);
+            (from, to, times) = later.Length > 0 ? (middle, to, later) : (from, middle - 1, times);
         }
 
-        return new Page(from, local, ExpandOccurrences(from, to, int.MaxValue));
-
-        bool HasMatchFrom(long start) => ExpandOccurrences(start, to, 1).Length > 0;
+        return new Page(from, local, times.Length < TimesPerProbe ? times : ExpandOccurrences(from, to, int.MaxValue));
     }
 
     /// <summary>The local times in [from, to] in order, at most <paramref name="maxTimes"/>.</summary>
@@ -174,7 +171,9 @@ internal sealed class RRuleTimes : LocalTimes
         var last = from;
         try
         {
-            var begin = ToDateTime(from - 1 < 0 ? 0 : from - 1);
+            // A year's last week can end in January, and Ical.Net can miss those days if it starts among them.
+            var leadSeconds = _parsedRule.CountListValues("BYWEEKNO") > 0 ? 7 * EpochDays.SecondsPerDay : 1;
+            var begin = ToDateTime(Math.Max(0, from - leadSeconds));
             var options = new EvaluationOptions { MaxUnmatchedIncrementsLimit = maxPeriods };
             foreach (var occurrence in CreateIcalEvent().GetOccurrences(new CalDateTime(begin, null), options))
             {

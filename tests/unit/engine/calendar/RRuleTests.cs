@@ -126,6 +126,17 @@ public sealed class RRuleTests
         Assert.InRange(1_000_000 - budget.RemainingSteps, minSteps, maxSteps);
     }
 
+    [Theory]
+    [InlineData("FREQ=YEARLY;BYMONTH=1")]
+    [InlineData("FREQ=MONTHLY")]
+    public void A_rule_finishes_its_first_period_if_the_next_is_after_the_year_9999(string rule)
+    {
+        var definition = ScheduleBuilder.Of(
+            new RRuleSpec($"DTSTART:20260101;{rule};INTERVAL=100000;BYMONTHDAY=7,20"), "UTC");
+
+        Assert.Equal(["2026-01-20T00:00"], ScheduleBuilder.From(definition, "2026-01-10", 2));
+    }
+
     // In seconds, each of these intervals overflows 32 bits to a negative number.
     [Theory]
     [InlineData("DAILY", 49_710)]
@@ -159,16 +170,29 @@ public sealed class RRuleTests
         Assert.InRange(2_000_000 - budget.RemainingSteps, minSteps, 2_000_000);
     }
 
-    [Fact]
-    public void The_days_between_occurrences_use_steps_for_their_times_only_with_BYSETPOS()
+    // A day has 240 different times. Only a later position makes Ical.Net expand them without finding an occurrence.
+    [Theory]
+    [InlineData("", false)]
+    [InlineData(";BYSETPOS=-240,241", false)]
+    [InlineData(";BYSETPOS=241", true)]
+    [InlineData(";BYSETPOS=-241;BYSECOND=0,00", true)]
+    public void Empty_periods_use_steps_for_their_times_only_if_BYSETPOS_can_reject_them(string parts, bool isCostly)
     {
-        var rule = $"DTSTART:20280301;FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYHOUR={Numbers(24)};BYMINUTE={Numbers(20)}";
+        var rule = $"DTSTART:20280301;FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYHOUR={Numbers(24)};BYMINUTE={Numbers(10)}";
 
-        RRuleTimes.Parse(rule, new StepBudget(20_000));
-        var error = Assert.Throws<CalendarException>(
-            () => RRuleTimes.Parse($"{rule};BYSETPOS=1", new StepBudget(2_000_000)));
+        var error = Record.Exception(() => RRuleTimes.Parse(rule + parts, new StepBudget(20_000)));
 
-        Assert.Equal(CalendarError.BudgetExceeded, error.Error);
+        Assert.Equal(isCostly ? CalendarError.BudgetExceeded : null, ((CalendarException?)error)?.Error);
+    }
+
+    [Fact]
+    public void A_search_that_starts_in_January_finds_the_rest_of_the_previous_years_last_week()
+    {
+        var rule = new RRuleSpec("DTSTART:20180303;FREQ=YEARLY;BYWEEKNO=52;BYMONTHDAY=2;BYHOUR=2,5,17");
+
+        Assert.Equal(
+            ["2028-01-02T05:00", "2028-01-02T17:00"],
+            ScheduleBuilder.From(ScheduleBuilder.Of(rule, "UTC"), "2028-01-02T03:00", 2));
     }
 
     // The rules fire 144 times a day in their season. The leader searches like this for missed runs with jitter.
