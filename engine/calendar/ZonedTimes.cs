@@ -194,14 +194,16 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         var offset = _zone.SegmentOffset(segment);
         var start = _zone.SegmentStart(segment);
         var jump = _zone.OffsetChangeAtStart(segment);
+        var to = Math.Min(GetSegmentLocalEnd(segment, offset) - 1, occurrence + offset);
+        local = _localTimes.FindAtOrBefore(to);
+
+        // Search the gap only if its times can be later than that match, because an RRULE would lose its cached page.
         var fromGap = LocalTimes.NoPreviousMatch;
-        if (jump > 0 && _gapPolicy != GapPolicy.Skip)
+        if (jump > 0 && _gapPolicy != GapPolicy.Skip && local < start + offset + jump)
         {
             fromGap = FindLastInDstGap(start, offset, jump, occurrence);
         }
 
-        var to = Math.Min(GetSegmentLocalEnd(segment, offset) - 1, occurrence + offset);
-        local = _localTimes.FindAtOrBefore(to);
         var from = segment == 0 ? long.MinValue : start + offset - (jump < 0 && _skipsSecondDstRepeat ? jump : 0);
         return local >= from && local != LocalTimes.NoPreviousMatch ? Math.Max(fromGap, local - offset) : fromGap;
     }

@@ -16,6 +16,8 @@ internal sealed class RRuleTimes : LocalTimes
     // The most times that a backward search expands to find out whether a large window has few or many.
     private const int TimesPerProbe = 16;
 
+    private const int DaysPerWeek = 7;
+
     private readonly ParsedRRule _parsedRule;
     private readonly RRuleCostEstimator _costEstimator;
     private readonly StepBudget? _stepBudget;
@@ -46,6 +48,8 @@ internal sealed class RRuleTimes : LocalTimes
     }
 
     public override bool IsIntervalLike => false;
+
+    private long UntilLocalSeconds => RRuleCostEstimator.ToLocalSeconds(_parsedRule.Until);
 
     /// <summary>Reads a rule. A rule with COUNT is expanded completely.</summary>
     /// <exception cref="CalendarException">The rule is not valid, or never fires.</exception>
@@ -135,7 +139,7 @@ internal sealed class RRuleTimes : LocalTimes
     private Page ExpandPageEndingAt(long local)
     {
         var pageSeconds = CountBackwardPageDays(_parsedRule) * EpochDays.SecondsPerDay;
-        var end = Math.Min(local, RRuleCostEstimator.ToLocalSeconds(_parsedRule.Until));
+        var end = Math.Min(local, UntilLocalSeconds);
         var (from, to) = (Math.Max(0, end - pageSeconds), end);
         var times = ExpandOccurrences(from, to, int.MaxValue);
         if (times.Length > 0)
@@ -164,6 +168,7 @@ internal sealed class RRuleTimes : LocalTimes
     private long[] ExpandOccurrences(long from, long to, int maxTimes)
     {
         var times = new List<long>();
+        to = Math.Min(to, UntilLocalSeconds);
         _stepBudget?.ConsumeSteps(_costEstimator.EstimateStepsToFirst(from));
         var maxPeriods = (int)Math.Min(
             _maxSearchPeriods,
@@ -172,7 +177,7 @@ internal sealed class RRuleTimes : LocalTimes
         try
         {
             // A year's last week can end in January, and Ical.Net can miss those days if it starts among them.
-            var leadSeconds = _parsedRule.CountListValues("BYWEEKNO") > 0 ? 7 * EpochDays.SecondsPerDay : 1;
+            var leadSeconds = _parsedRule.CountListValues("BYWEEKNO") > 0 ? DaysPerWeek * EpochDays.SecondsPerDay : 1;
             var begin = ToDateTime(Math.Max(0, from - leadSeconds));
             var options = new EvaluationOptions { MaxUnmatchedIncrementsLimit = maxPeriods };
             foreach (var occurrence in CreateIcalEvent().GetOccurrences(new CalDateTime(begin, null), options))
@@ -226,11 +231,13 @@ internal sealed class RRuleTimes : LocalTimes
         $"'{_parsedRule.NormalizedRule}' checks more than {Limits.MaxRRuleSearchSteps} candidates "
         + "without a match. Simplify the rule.");
 
-    private CalendarEvent CreateIcalEvent() => new()
+    private CalendarEvent CreateIcalEvent()
     {
-        Start = new CalDateTime(_parsedRule.DtStart, null),
-        RecurrenceRule = new RecurrencePattern(_parsedRule.NormalizedRule),
-    };
+        // Ical.Net can omit the whole period that contains UNTIL. So it gets a later one, and the caller ends earlier.
+        var pattern = new RecurrencePattern(_parsedRule.NormalizedRule);
+        pattern.Until = pattern.Until?.AddDays(_parsedRule.DaysPerPeriod + DaysPerWeek);
+        return new CalendarEvent { Start = new CalDateTime(_parsedRule.DtStart, null), RecurrenceRule = pattern };
+    }
 
     private static DateTime ToDateTime(long local) =>
         DateTime.SpecifyKind(DateTime.UnixEpoch, DateTimeKind.Unspecified).AddSeconds(local);

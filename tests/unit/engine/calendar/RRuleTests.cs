@@ -23,6 +23,8 @@ public sealed class RRuleTests
     [InlineData("DTSTART:20260101T090000;FREQ=DAILY;COUNT=2", "UTC", "2026-01-01T09:00 2026-01-02T09:00")]
     [InlineData("DTSTART:20260101T090000;FREQ=DAILY;UNTIL=20260102", "UTC", "2026-01-01T09:00 2026-01-02T09:00")]
     [InlineData("DTSTART:20260101T090000;FREQ=DAILY;UNTIL=20260102T085959", "UTC", "2026-01-01T09:00")]
+    [InlineData("DTSTART:20250407;FREQ=YEARLY;BYDAY=1MO;UNTIL=20270201", "UTC", "2026-01-05T00:00 2027-01-04T00:00")]
+    [InlineData("DTSTART:20250407;FREQ=YEARLY;BYYEARDAY=15,40;UNTIL=20260201", "UTC", "2026-01-15T00:00")]
     public void A_rule_fires(string rule, string zone, string fires) =>
         Assert.Equal(fires,
             string.Join(' ', ScheduleBuilder.From(ScheduleBuilder.Of(new RRuleSpec(rule), zone), "2026-01-01", 3)));
@@ -214,6 +216,23 @@ public sealed class RRuleTests
         }
 
         Assert.InRange(1_000_000 - budget.RemainingSteps, 1, 100_000);
+    }
+
+    [Fact]
+    public void Repeated_backward_searches_in_daylight_saving_time_keep_their_page()
+    {
+        var budget = new StepBudget(8_000_000);
+        var rule = new RRuleSpec($"FREQ=YEARLY;BYWEEKNO=14;BYDAY=MO,TU,WE,TH,FR;BYHOUR={Numbers(24)}");
+        var schedule = new CompiledSchedule(ScheduleBuilder.Of(rule, "America/New_York"), ZoneData.Embedded, budget);
+        var now = ScheduleBuilder.Local(schedule, "2027-01-04");
+        schedule.TryGetPrevious(now, out _);
+        budget.Reset(100);
+
+        for (var i = 1; i <= 10; i++)
+        {
+            Assert.True(schedule.TryGetPrevious(now - (i * 2_000), out var previous));
+            Assert.Equal("2026-04-04T03:00", ScheduleBuilder.Show(previous));
+        }
     }
 
     [Theory]
