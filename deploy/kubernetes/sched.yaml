@@ -135,7 +135,7 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 90 # A node finishes its checkpoint before it exits.
+      terminationGracePeriodSeconds: 90 # A leader hands over before it exits.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:

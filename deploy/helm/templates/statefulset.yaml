@@ -80,7 +80,7 @@ spec:
     spec:
       {{- include "sched.pod" .Values | nindent 6 }}
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 90 # A node finishes its checkpoint before it exits.
+      terminationGracePeriodSeconds: 90 # A leader hands over before it exits.
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
