@@ -76,7 +76,7 @@ docs: build ## Build the documentation site in artifacts/site. SERVE=1 serves it
 	@dotnet tool restore >/dev/null
 	@dotnet docfx .config/docfx.json --warningsAsErrors --logLevel warning $(if $(SERVE),--serve)
 
-# Regenerates docs/reference from the source code.
+# Regenerates docs/reference from the source code, and the README's performance table from the benchmark results.
 docs-reference: build
 	@UPDATE_GOLDEN=1 $(OUTPUT)/Unit/release/Sched.Tests.Unit -class "*.ReferenceTests" -reporter quiet -noLogo
 
@@ -204,7 +204,7 @@ BULLMQ := bench/bullmq/node_modules/.package-lock.json
 $(BULLMQ): bench/bullmq/package-lock.json
 	@npm ci --prefix bench/bullmq --ignore-scripts --no-audit --no-fund --loglevel error >/dev/null
 
-# KEEP=1 updates docs/concepts/benchmarks.md.
+# KEEP=1 updates the comparison results in docs/concepts/benchmarks.md, and then the README's table.
 KEEP ?=
 ARGS ?=
 BENCH_CLIENTS = python3 bench/clients/compare.py --schedd "$(or $(SCHED_NODE),$(DIR)/schedd)"
@@ -214,9 +214,10 @@ bench: build publish ## Compare Sched with other schedulers (55 minutes).
 	  >artifacts/bench.md; status=$$?; \
 	  $(if $(ARGS),,$(BENCH_CLIENTS) --rounds 3 >>artifacts/bench.md || status=1;) cat artifacts/bench.md; exit $$status
 	@$(if $(KEEP),cp artifacts/bench.svg docs/images/performance.svg && \
-	  sed -i '/^## Results/q' docs/concepts/benchmarks.md && \
-	  printf '\n![Bar charts of the first table](../images/performance.svg)\n\n' | \
-	  cat - artifacts/bench.md >>docs/concepts/benchmarks.md)
+	  printf '\n![Bar charts of the first table](../images/performance.svg)\n\n%s\n\n' "$$(cat artifacts/bench.md)" | \
+	  sed -i -e '/^## Comparison results/r /dev/stdin' -e '/^## Comparison results/,/^## /{/^## /!d}' \
+	    docs/concepts/benchmarks.md)
+	@$(if $(KEEP),$(MAKE) --no-print-directory docs-reference BUILT=1)
 
 # These measure the programs in SCHED_PROGRAMS, or else publish this checkout. bench/README.md lists their ARGS.
 MEASURED := $(if $(SCHED_PROGRAMS),,publish)

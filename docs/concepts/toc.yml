@@ -1,7 +1,5 @@
-- name: Overview
+- name: Overview and FAQ
   href: overview.md
-- name: Job lifecycle
-  href: job-lifecycle.md
 - name: Guarantees
   href: guarantees.md
 - name: How Sched scales
@@ -14,5 +12,3 @@
   href: benchmarks.md
 - name: Comparison
   href: comparison.md
-- name: FAQ
-  href: faq.md

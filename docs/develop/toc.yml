@@ -13,26 +13,24 @@
       href: unique-jobs.md
     - name: Results and waiting
       href: results.md
-    - name: Choose how to combine jobs
-      href: combining-jobs.md
     - name: Steps and resumable jobs
       href: resumable-jobs.md
     - name: Children
       href: children.md
-    - name: Continuations
-      href: continuations.md
-    - name: Dependencies
-      href: dependencies.md
     - name: Batches
       href: batches.md
+    - name: Continuations and dependencies
+      href: combining-jobs.md
     - name: Fencing tokens
       href: fencing.md
+    - name: Test jobs
+      href: testing-jobs.md
 - name: Schedules
   expanded: true
   items:
     - name: Recurring jobs
       href: recurring-jobs.md
-    - name: Time zones and DST
+    - name: Time zones, DST and holidays
       href: time-zones.md
     - name: Schedules as code
       href: schedules-as-code.md
@@ -56,8 +54,6 @@
       href: outbox.md
     - name: Recipes
       href: recipes.md
-    - name: Testing jobs
-      href: testing-jobs.md
     - name: Windows, macOS and Aspire
       href: platforms.md
 - name: Python
@@ -68,8 +64,6 @@
   href: nodejs.md
 - name: Prisma and Drizzle transactions
   href: nodejs-transactions.md
-- name: Test jobs in Python and Node.js
-  href: test-mode.md
 - name: Jobs across languages
   href: multiple-languages.md
 - name: Migrate

@@ -46,6 +46,8 @@
   items:
     - name: High availability
       href: high-availability.md
+    - name: Cancel many jobs, and undo it
+      href: bulk-cancel.md
     - name: Backup and restore
       href: backup.md
     - name: Continuous backup

@@ -36,7 +36,7 @@ internal static class GuaranteeChecker
 {
     private const string Core = "concepts/guarantees";
     private const string Schedules = "develop/recurring-jobs";
-    private const string Dependencies = "develop/dependencies";
+    private const string Combining = "develop/combining-jobs";
     private const string Children = "develop/children";
 
     public static IReadOnlyList<GuaranteeRule> Rules { get; } =
@@ -65,14 +65,14 @@ internal static class GuaranteeChecker
         new("saved-state", "develop/resumable-jobs", "An attempt receives", SavedStateRules.Latest),
         new("fenced-save", "develop/resumable-jobs", "No save is accepted", SavedStateRules.Fenced),
         new("step", "develop/resumable-jobs", "A finished step", StepRule.NotRepeated),
-        new("dependency", Dependencies, "A dependent does not start", DependencyRules.NotBeforeDependencies),
-        new("not-stranded", Dependencies, "A dependent is released", DependencyRules.NotStranded),
-        new("suspension", Dependencies, "A suspended job", SuspensionRule.Resumed),
+        new("dependency", Combining, "A dependent does not start", DependencyRules.NotBeforeDependencies),
+        new("not-stranded", Combining, "A dependent is released", DependencyRules.NotStranded),
+        new("suspension", Combining, "A suspended job", SuspensionRule.Resumed),
         new("one-child", Children, "Each child is created once", ChildRules.CreatedOnce),
         new("child-outcomes", Children, "A parent receives", ChildRules.Outcomes),
         new("cascade", Children, "The descendants of a cancelled parent", ChildRules.Cascade),
         new("capacity", Children, "A full namespace", CapacityRule.Drains),
-        new("follow-up", "develop/continuations", "A follow-up", FollowUpRules.ExactlyOnce),
+        new("follow-up", Combining, "A follow-up", FollowUpRules.ExactlyOnce),
         new("batch-success", "develop/batches", "A batch's `on_success`", FollowUpRules.BatchSuccess),
         new("batch-idempotent", "develop/batches", "Adding a job ID", SubmissionRules.BatchIdempotent),
         new("quota", "operate/namespaces", "Job, byte and submission quotas", QuotaRule.SkipsNothing),

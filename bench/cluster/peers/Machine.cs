@@ -1,13 +1,11 @@
-using System.Reflection;
 using Sched.JepsenStyle.History;
 
 namespace Sched.ClusterBench.Peers;
 
-/// <summary>Describes the build and the machine for the report.</summary>
+/// <summary>Describes the machine for the report.</summary>
 internal static class Machine
 {
     private const int Syncs = 200;
-    private const int CommitDigits = 8;
 
     /// <param name="directory">A directory on the disk that is measured.</param>
     public static string Describe(string directory)
@@ -15,17 +13,10 @@ internal static class Machine
         var today = TimeProvider.System.GetUtcNow();
         var memoryGb = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9;
         return $"""
-            Commit {Commit()}, {today:yyyy-MM-dd}. All processes share one machine: {Environment.ProcessorCount} cores
+            Measured on {today:yyyy-MM-dd}. All processes share one machine: {Environment.ProcessorCount} cores
             ({Processor()}), {memoryGb:N0} GB of memory. A sync of its disk takes {SyncMs(directory):N2} ms.
 
             """;
-    }
-
-    // Returns the abbreviated commit hash, which the .NET SDK appends to the assembly version, as in 1.2.3+6e2107d2...
-    private static string Commit()
-    {
-        var version = typeof(Machine).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!;
-        return string.Concat(version.InformationalVersion.Split('+').Last().Take(CommitDigits));
     }
 
     private static string Processor() => File.ReadLines("/proc/cpuinfo")

@@ -4,7 +4,7 @@ import { decodeResult } from "./json.js";
 import { type Converter, list, nonEmptyText, type Optional, type Schema } from "./validation.js";
 import type { WireTarget } from "./wire.js";
 
-/** 1 to 100 distinct jobs and batches of the namespace. See docs/develop/dependencies.md. */
+/** 1 to 100 distinct jobs and batches of the namespace. See docs/develop/combining-jobs.md. */
 export type WaitTargets = Optional<{
   /** IDs or handles. */
   jobs: readonly (string | { readonly id: string })[];

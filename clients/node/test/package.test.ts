@@ -47,10 +47,11 @@ for (const page of ["clients/node/README.md", "docs/tutorials/nodejs.md"]) {
   });
 }
 
-it("the example in the repository's README runs a job, cancels another and declares a schedule", async (t) => {
+it("the tutorial's second example runs a job, cancels another and declares a schedule", async (t) => {
   const { sched, namespace, read } = await connect();
-  const [app = "", calls = ""] = blocks("README.md", "js");
-  const [, work] = /`npx (schedclient [^`]*)`/.exec(readFileSync(inRepository("README.md"), "utf8")) ?? [];
+  const tutorial = "docs/tutorials/nodejs.md";
+  const [, app = "", calls = ""] = blocks(tutorial, "js");
+  const [, work] = /`npx (schedclient [^`]*)`/.exec(readFileSync(inRepository(tutorial), "utf8")) ?? [];
   write("app.mjs", app);
   write("calls.mjs", calls);
 

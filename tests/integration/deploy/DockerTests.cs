@@ -55,7 +55,6 @@ public sealed class DockerTests : IAsyncLifetime
     [InlineData(8070, 8073)]
     public async Task A_development_node_serves_the_ports_that_are_published_on_loopback(int api, int dashboard)
     {
-        Assert.Equal(Start, DocScript.Of("README.md").Scripts("Quick start")[1]);
         using var node = Shell(Start
             .Replace(":7070:", $":{api}:", StringComparison.Ordinal)
             .Replace(":7073:", $":{dashboard}:", StringComparison.Ordinal));

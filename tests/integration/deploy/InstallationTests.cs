@@ -51,14 +51,13 @@ public sealed class InstallationTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_readme_leads_from_a_bare_machine_to_a_first_job()
+    public async Task The_install_guide_and_the_readme_lead_from_a_bare_machine_to_a_first_job()
     {
         Assert.SkipWhen(_rejection is not null, _rejection ?? "");
-        var page = DocScript.Of("README.md");
         var begin = Stopwatch.GetTimestamp();
 
-        await _machines[0].RunAsync(page.Scripts("Deploy")[0]);
-        using var worker = _machines[0].Start(page.Scripts("Quick start")[2]);
+        await _machines[0].RunAsync(DocScript.Of("docs/operate/install.md").Scripts("Set up a node")[0]);
+        using var worker = _machines[0].Start(DocScript.Of("README.md").Scripts("Quick start")[1]);
         await worker.WaitForOutputAsync("hello from hello\n");
 
         output.WriteLine($"From nothing to the first job: {Stopwatch.GetElapsedTime(begin).TotalSeconds:F1} s.");

@@ -88,24 +88,24 @@ public sealed class TutorialTests(ITestOutputHelper output) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_readme_quick_start_works()
+    public async Task The_readme_schedule_and_job_work_with_the_release_archive()
     {
-        // The second block runs the image, which DockerTests covers.
-        if (DocScript.Of("README.md").Scripts("Quick start") is not [var start, _, var job, var schedule, var http])
+        // The README builds the programs, which GettingStartedTests covers.
+        if (DocScript.Of("README.md").Scripts("Quick start") is not [_, var job, _])
         {
             throw new InvalidDataException("The quick start has other steps now.");
         }
 
-        await StartAsync(await DebianRootFs.GetMinimalAsync("trixie", Languages));
-        var (node, second) = (Open(), Open());
-        node.Type(start);
+        await StartMinimalDebianAsync();
+        var node = await OpenWithSchedAsync();
+        node.Type(ScriptsOf(QuickStart)[2]);
         await node.WaitForOutputAsync(NodeIsReady);
+        var second = await OpenWithSchedAsync();
         second.Type(job);
         await WaitForFirstJobAsync(second, "hello from hello\n");
 
         await second.InterruptAsync();
-        await second.RunAsync(schedule);
-        Assert.Contains("\"SCHEDULED\"", await second.RunAsync(http), StringComparison.Ordinal);
+        await second.RunAsync("schedctl schedule get nightly-report");
     }
 
     [Theory]

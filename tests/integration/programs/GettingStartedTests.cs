@@ -12,7 +12,7 @@ namespace Sched.Tests.Integration.Programs;
 public sealed class GettingStartedTests(ITestOutputHelper output)
 {
     private const string Sample = "dotnet run --project docs/samples/dotnet -c Release";
-    private const string Unpack = "tar -xf sched-*.tar.gz\n";
+    private const string Build = "make programs\n";
     private const string UntilLed = "until schedctl cluster status; do sleep 0.2; done\n";
 
     // Manual actions and waits that a reader performs between steps.
@@ -77,26 +77,23 @@ public sealed class GettingStartedTests(ITestOutputHelper output)
     {
         Assert.SkipUnless(NetworkHosts.ArePossible, "It takes root to give the page ports of its own.");
 
-        // The second block runs the image, which DockerTests covers.
-        if (DocScript.Of("README.md")
-            .Scripts("Quick start") is not [var start, _, var job, var schedule, var http])
+        // The last block runs the demo and the tests.
+        if (DocScript.Of("README.md").Scripts("Quick start") is not [var start, var job, _])
         {
             throw new InvalidDataException("The quick start has other steps now.");
         }
 
-        Assert.StartsWith(Unpack, start, StringComparison.Ordinal);
+        Assert.StartsWith(Build, start, StringComparison.Ordinal);
         using var hosts = new NetworkHosts(1);
         using var reader = hosts.Start(1, "bash", "-ec", $"""
             cd $(mktemp --directory)
             trap 'rm -r "$PWD"' EXIT
-            ln -s {Checkout.Root}/bin sched
-            {start[Unpack.Length..].TrimEnd()} &
-            until sched/schedctl cluster status; do sleep 0.2; done
+            ln -s {Checkout.Root}/bin bin
+            {start[Build.Length..].TrimEnd()} &
+            until bin/schedctl cluster status; do sleep 0.2; done
             {job.TrimEnd()} &
             schedctl job get hello --wait
             kill $!; wait $!
-            {schedule}
-            {http.TrimEnd()} --fail
             schedctl schedule get nightly-report
             kill $(jobs -p); wait
             """);

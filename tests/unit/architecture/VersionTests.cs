@@ -19,7 +19,6 @@ public sealed partial class VersionTests
 
     [Theory]
     [InlineData("README.md", "Status: {0},")]
-    [InlineData("README.md", "localhost/sched:{0} --dev\n")]
     [InlineData("docs/operate/containers.md", "localhost/sched:{0} --dev\n")]
     [InlineData("docs/operate/containers.md", "image: localhost/sched:{0}\n")]
     [InlineData("docs/operate/containers.md", "--from=localhost/sched:{0} ")]

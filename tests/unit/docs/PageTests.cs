@@ -14,6 +14,9 @@ public sealed partial class PageTests
     private static IEnumerable<MarkdownPage> Docs =>
         Pages.Values.Where(static page => page.Path.StartsWith("docs/", StringComparison.Ordinal));
 
+    private static IEnumerable<MarkdownPage> Manual => Docs.Where(static page =>
+        page.Path != "docs/index.md" && !page.Path.StartsWith("docs/samples/", StringComparison.Ordinal));
+
     [Fact]
     public void Every_link_resolves_to_a_file_and_a_heading() => AssertNone(
         from page in Pages.Values
@@ -57,11 +60,19 @@ public sealed partial class PageTests
 
     [Fact]
     public void Every_page_is_in_the_navigation() => AssertNone(
-        from page in Docs
-        where page.Path != "docs/index.md" && !page.Path.StartsWith("docs/samples/", StringComparison.Ordinal)
+        from page in Manual
         let navigation = File.ReadAllText(Repository.Absolute($"{Path.GetDirectoryName(page.Path)}/toc.yml"))
         where !navigation.Contains($"href: {Path.GetFileName(page.Path)}\n", StringComparison.Ordinal)
         select page.Path);
+
+    [Fact]
+    public void The_index_links_every_page()
+    {
+        var index = Pages["docs/index.md"];
+        var linked = Link().Matches(index.Prose).Select(link => Resolve(index, link.Groups["target"].Value));
+
+        AssertNone(Manual.Select(static page => page.Path).Except(linked));
+    }
 
     [Fact]
     public void Every_code_block_names_its_language() => AssertNone(

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Sched.Server.Http;
 using Sched.Tests.Architecture;
+using Sched.Tests.Nodes;
 using Sched.Tests.Wording;
 using Xunit;
 
@@ -58,6 +59,12 @@ public sealed class ReferenceTests
     [Fact]
     public void The_TypeScript_contract_matches_the_descriptors() => Golden.CheckFile(
         Repository.Absolute("clients/node/src/contract.ts"), ClientContract.GenerateTypeScript());
+
+    [Fact]
+    public void The_README_table_matches_the_benchmark_results() => Golden.CheckFile(
+        Repository.Absolute("README.md"),
+        PerformanceTable.Update(
+            new MarkdownPage("README.md").Text, new MarkdownPage("docs/concepts/benchmarks.md").Text));
 
     private static void Check(string name, ReferencePage page) =>
         Golden.CheckFile(Repository.Absolute($"docs/reference/{name}.md"), page.ToString());

@@ -15,7 +15,7 @@ _UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
 
 class JobState(StrEnum):
-    """See docs/concepts/job-lifecycle.md."""
+    """See docs/concepts/overview.md#job-lifecycle."""
 
     SCHEDULED = "SCHEDULED"
     READY = "READY"

@@ -95,7 +95,7 @@ class ClientOptions(TypedDict, total=False):
 
 
 class After(TypedDict, total=False):
-    """A job's dependencies: 1 to 100 jobs and closed batches. See docs/develop/dependencies.md."""
+    """A job's dependencies: 1 to 100 jobs and closed batches. See docs/develop/combining-jobs.md."""
 
     jobs: Sequence[JobRef]
     batches: Sequence[str]

@@ -1,6 +1,6 @@
 """A test mode that needs no cluster: it records submissions, and runs handlers on request.
 
-Use the pytest fixture ``sched_test``, or ``with SchedTest() as sched_test:``. See docs/develop/test-mode.md.
+Use the pytest fixture ``sched_test``, or ``with SchedTest() as sched_test:``. See docs/develop/testing-jobs.md.
 """
 
 from ._jobs import SchedTestError, SubmittedBatch, SubmittedJob

@@ -1,4 +1,4 @@
-"""The examples in the repository's README work as written."""
+"""The tutorial's examples of options and a schedule work as written."""
 
 import re
 from pathlib import Path
@@ -9,14 +9,14 @@ from schedclient import AsyncSched
 
 from .support import SOURCE, eventually, python
 
-README = (SOURCE.parents[2] / "README.md").read_text()
+TUTORIAL = (SOURCE.parents[2] / "docs/tutorials/python.md").read_text()
 
 
 async def test_the_example_runs_a_job_cancels_another_and_declares_a_schedule(
     url: str, name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    app, calls = re.findall(r"^```python\n(.*?)^```", README, re.MULTILINE | re.DOTALL)
-    [command] = re.findall(r"`python (-m schedclient [^`]*)`", README)
+    _, app, calls = re.findall(r"^```python\n(.*?)^```", TUTORIAL, re.MULTILINE | re.DOTALL)
+    [command] = re.findall(r"`python3 (-m schedclient [^`]*)`", TUTORIAL)
     (tmp_path / "app.py").write_text(app.replace("http://127.0.0.1:7070", url))
     await AsyncSched(url).call("PUT", f"/v1/namespaces/{name}", {})
     monkeypatch.setenv("SCHED_NAMESPACE", name)
