@@ -26,10 +26,8 @@ public sealed partial class JobEngine
     /// </param>
     /// <param name="unixMs">The current wall-clock time, in Unix milliseconds.</param>
     /// <param name="isPaused">See <see cref="IsPaused"/>.</param>
-    /// <param name="disablesAuth">Whether to disable authentication, for inspecting a backup.</param>
-    public void RestoreAsNewCluster(Guid clusterId, long unixMs, bool isPaused, bool disablesAuth = false)
+    public void RestoreAsNewCluster(Guid clusterId, long unixMs, bool isPaused)
     {
-        _applyContext.RequiresApiTokens &= !disablesAuth;
         var ms = unixMs - CounterEpochUnixMs;
         Invariant.Holds(ms is > 0 and < 1L << CounterTimestampBits);
         (_applyContext.ClusterId, _applyContext.IsClusterPaused) = (clusterId, isPaused);

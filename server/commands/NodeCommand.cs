@@ -57,7 +57,7 @@ internal static class NodeCommand
         return command;
     }
 
-    /// <summary>Runs a node. If a backup is given, it is first restored without authentication.</summary>
+    /// <summary>Runs a node. If a backup is given, it is first restored, for inspection.</summary>
     public static async Task<int> RunAsync(
         Dictionary<string, string[]> flags, List<string> usageErrors, Terminal terminal, RestoreTarget? backup)
     {
@@ -92,9 +92,10 @@ internal static class NodeCommand
         var parentEnded = raw.ExitsWithParent ? ParentProcessMonitor.Start() : CancellationToken.None;
         try
         {
-            var isReady = backup is null
-                || await RestoreCommand.TryRestoreAsync(backup, settings.DataDirectory, terminal, disableAuth: true);
-            return isReady ? await NodeRunner.RunAsync(settings, raw, parentEnded) : ExitCode.Failed;
+            return backup is null ? await NodeRunner.RunAsync(settings, raw, parentEnded)
+                : await RestoreCommand.TryRestoreAsync(backup, settings.DataDirectory, terminal, isInspection: true)
+                    ? await NodeRunner.RunAsync(DevSettings.ForOpenedBackup(settings), raw, parentEnded)
+                : ExitCode.Failed;
         }
         finally
         {

@@ -15,7 +15,7 @@ internal static class RestoreCommand
         {
             path,
             Arguments.CreateOption(SettingKeys.DataDir, "DIR", "A new or empty directory. Required without --dev."),
-            Arguments.CreateSwitch(SettingKeys.Dev, "Opens the backup in a node without authentication."),
+            Arguments.CreateSwitch(SettingKeys.Dev, "Opens the backup in a temporary node that runs no jobs."),
             Arguments.CreateOption(
                 SettingKeys.ApiListener, "HOST:PORT", "With --dev: the listener for clients. Default: on loopback."),
             Arguments.CreateSwitch(SettingKeys.ExitOnStdinClose, "With --dev: stops when standard input closes."),
@@ -68,24 +68,33 @@ internal static class RestoreCommand
     /// <param name="target">The backup.</param>
     /// <param name="directory">The new directory.</param>
     /// <param name="terminal">Receives the summary or the error message.</param>
-    /// <param name="disableAuth">Whether the new cluster runs without authentication.</param>
+    /// <param name="isInspection">Whether the backup is only opened for inspection, in a development node.</param>
     public static async Task<bool> TryRestoreAsync(
-        RestoreTarget target, string directory, Terminal terminal, bool disableAuth = false)
+        RestoreTarget target, string directory, Terminal terminal, bool isInspection = false)
     {
         try
         {
             var now = TimeProvider.System.GetUtcNow();
-            string? secrets = null;
+            var (secrets, requiresTokens) = ((string?)null, false);
             using IRestoreSource source = Directory.Exists(target.Path)
                 ? new RepositorySource(target, warning => terminal.Error.WriteLine($"schedd: warning: {warning}"))
                 : new FileSource(target.Path);
             var (summary, tokens) = Restorer.Restore(
                 source, directory, now,
-                engine => secrets = RequiredSecrets.DescribeSecretsInUse(EncryptedSettings.ListEncrypted(engine)),
-                disableAuth);
+                engine => (secrets, requiresTokens) = (
+                    RequiredSecrets.DescribeSecretsInUse(EncryptedSettings.ListEncrypted(engine)),
+                    engine.RequiresApiTokens),
+                isInspection);
             await terminal.Output.WriteLineAsync(summary);
-            await terminal.Output.WriteAsync(secrets is null || disableAuth ? "" : $"{secrets}\n");
+            await terminal.Output.WriteAsync(secrets is null || isInspection ? "" : $"{secrets}\n");
             await terminal.Output.WriteAsync(RestoredTokens.FormatValidTokensWarning(tokens, now));
+            if (isInspection && requiresTokens)
+            {
+                GeneratedSecret.CreateIfMissing(directory);
+                await terminal.Output.WriteLineAsync("Requests require one of the backup's API tokens, or the admin "
+                    + $"socket: schedctl --socket {DevSettings.GetAdminSocketPath(directory)}");
+            }
+
             return true;
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException

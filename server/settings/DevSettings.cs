@@ -14,6 +14,7 @@ internal static class DevSettings
     public const string ApiVariable = "SCHED_DEV_API";
 
     private const int DefaultPort = 7070;
+    private const int HttpPortOffset = 3;
 
     // A small reserve, because a developer's disk may be almost full and the data is disposable.
     private const long DiskReserveBytes = 64L << 20;
@@ -36,6 +37,23 @@ internal static class DevSettings
     public static NodeSettings WithRandomPorts(NodeSettings settings, IPEndPoint? preferred) =>
         Create(
             settings.LogLevel, preferred, settings.DataDirectory, settings.IsDataTemporary, prefersDefaultPorts: false);
+
+    /// <summary>
+    /// The settings for a directory into which a backup has been restored. The node leaves the default ports to a
+    /// production node on the same machine. Only an exposed dashboard gets a predictable port, so that a container can
+    /// publish it.
+    /// </summary>
+    public static NodeSettings ForOpenedBackup(NodeSettings settings)
+    {
+        var (api, opened) = (settings.ApiEndPoint, WithRandomPorts(settings, settings.ApiEndPoint));
+        var httpPort = api.Port + HttpPortOffset;
+        return IPAddress.IsLoopback(api.Address) || httpPort > IPEndPoint.MaxPort
+            ? opened
+            : opened with { HttpEndPoint = new IPEndPoint(api.Address, httpPort) };
+    }
+
+    public static string GetAdminSocketPath(string directory) =>
+        Path.GetFullPath(Path.Combine(directory, SettingsValidator.DefaultAdminSocketName));
 
     /// <summary>
     /// Reads the --api flag given with --dev, or else <see cref="ApiVariable"/>. Development nodes ignore the other
@@ -65,10 +83,16 @@ internal static class DevSettings
         var api = preferred ?? PickPort(DefaultPort);
         var raft = PickPort(DefaultPort + 1);
         var peer = PickPort(DefaultPort + 2);
-        var http = prefersDefaultPorts ? FindFreeEndPointFrom(DefaultPort + 3) : PickFreeEndPoint(0, usedPorts);
+        var http = prefersDefaultPorts
+            ? FindFreeEndPointFrom(DefaultPort + HttpPortOffset)
+            : PickFreeEndPoint(0, usedPorts);
 
         // The dashboard follows the API beyond loopback. The Raft and peer listeners never do.
         var isExposed = !IPAddress.IsLoopback(api.Address);
+
+        // An opened backup that requires API tokens has a secret, because the peer listener serves the store's files.
+        var secret = GeneratedSecret.GetPath(directory);
+        var isProtected = File.Exists(secret);
         return new NodeSettings
         {
             Name = "dev",
@@ -83,7 +107,9 @@ internal static class DevSettings
             PeerEndPoint = peer,
             Members = [new MemberAddress("dev", raft, peer)],
             Bootstrap = true,
-            RequiresApiTokens = false,
+            RequiresApiTokens = isProtected,
+            NodeKeys = isProtected ? new NodeKeyFiles { SecretPath = secret, IsSecretGenerated = true } : new(),
+            AdminSocketPath = isProtected ? GetAdminSocketPath(directory) : null,
             ExpectedJobs = 100_000,
             DiskReserveBytes = DiskReserveBytes,
             LogLevel = level,

@@ -115,7 +115,7 @@ internal sealed record NodeSettings
     public bool IsDev { get; init; }
 
     /// <summary>True for a development node that serves clients beyond loopback, without authentication.</summary>
-    public bool IsExposedDev => IsDev && !IPAddress.IsLoopback(ApiEndPoint.Address);
+    public bool IsExposedDev => IsDev && !RequiresApiTokens && !IPAddress.IsLoopback(ApiEndPoint.Address);
 
     /// <summary>If true, the data directory is deleted on exit.</summary>
     public bool IsDataTemporary { get; init; }

@@ -8,8 +8,8 @@ namespace Sched.Server.Settings;
 /// <summary>Parses and validates settings. Collects all errors, each with a suggested fix.</summary>
 internal sealed class SettingsValidator(RawSettings raw)
 {
-    // The default admin socket name, relative to the data directory.
-    private const string DefaultAdminSocketName = "admin.sock";
+    /// <summary>The default admin socket name, relative to the data directory.</summary>
+    public const string DefaultAdminSocketName = "admin.sock";
 
     private static readonly IPEndPoint InvalidEndPoint = new(IPAddress.None, 0);
 

@@ -21,12 +21,12 @@ internal static class Restorer
     /// <param name="path">The new directory.</param>
     /// <param name="now">This machine's time.</param>
     /// <param name="inspect">Reads the restored state.</param>
-    /// <param name="disableAuth">Whether the new cluster runs without authentication.</param>
+    /// <param name="isInspection">Whether the backup is only opened for inspection.</param>
     /// <returns>A human-readable summary of the backup, and the API tokens that the new cluster has.</returns>
     /// <exception cref="InvalidDataException">The backup cannot be used.</exception>
     /// <exception cref="DataDirectoryException">The directory cannot be used.</exception>
     public static (string Summary, IReadOnlyList<Token> Tokens) Restore(
-        IRestoreSource source, string path, DateTimeOffset now, Action<JobEngine> inspect, bool disableAuth)
+        IRestoreSource source, string path, DateTimeOffset now, Action<JobEngine> inspect, bool isInspection)
     {
         ThrowIfNotRestorable(source, now);
         using var directory = DataDirectory.OpenNew(path);
@@ -41,13 +41,13 @@ internal static class Restorer
                 {
                     summary = Describe(engine, source.Head.Cluster, directory.Path);
                     engine.RestoreAsNewCluster(
-                        directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, disableAuth);
+                        directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true);
                     tokens = engine.RequiresApiTokens ? engine.Cluster.ApiTokens : [];
                     inspect(engine);
                 }));
 
             // A backup that is opened for inspection runs no jobs, so it may run beside its cluster.
-            directory.RecordPreviousClusterMembers(disableAuth ? [] : source.Members);
+            directory.RecordPreviousClusterMembers(isInspection ? [] : source.Members);
             directory.MarkReadyToBootstrap(directory.ClusterId!.Value);
         }
         catch

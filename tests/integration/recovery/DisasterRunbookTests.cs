@@ -107,13 +107,14 @@ public sealed class DisasterRunbookTests() : ProductionTest(nodes: 3)
         await CheckAsync();
     }
 
-    private static async Task ExportAsync(string backup, string queue)
+    private async Task ExportAsync(string backup, string queue)
     {
         var address = $"127.0.0.1:{Ports.Hold()}";
         using var opened = new RunningProgram(Checkout.Schedd, ["restore", backup, "--dev", "--api", address]);
         await opened.WaitForOutputAsync(address);
         using var list = new RunningProgram(
-            Checkout.Schedctl, ["job", "list", "--queue", queue, "-o", "json"], $"http://{address}");
+            Checkout.Schedctl, ["job", "list", "--queue", queue, "-o", "json"], $"http://{address}", null,
+            ("SCHED_TOKEN", Cluster.Tokens.Admin));
         await File.WriteAllTextAsync($"{backup}.jsonl", (await list.EndAsync()).Out, Stop);
         opened.Signal(UnixSignal.Terminate);
         await opened.EndAsync();

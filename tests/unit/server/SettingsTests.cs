@@ -509,6 +509,21 @@ public sealed class SettingsTests
         });
     }
 
+    [Fact]
+    public void An_opened_backup_with_a_secret_protects_every_listener_also_after_a_change_of_ports()
+    {
+        var (api, directory) = (IPEndPoint.Parse("0.0.0.0:7170"), Directory.CreateTempSubdirectory("sched-opened-"));
+        var before = DevSettings.CreateWithDefaultPorts(default, api, directory.FullName);
+        File.WriteAllText(GeneratedSecret.GetPath(directory.FullName), Secret);
+
+        var opened = DevSettings.ForOpenedBackup(before);
+
+        Assert.Equal(7173, opened.HttpEndPoint.Port);
+        Assert.All([opened, DevSettings.WithRandomPorts(opened, api)], static each => Assert.True(
+            each is { RequiresApiTokens: true, NodeKeys.IsConfigured: true, IsExposedDev: false }));
+        directory.Delete(recursive: true);
+    }
+
     private static NodeSettings? Check(
         string[] arguments, out IList<string> faults, params (string Name, string Value)[] variables)
     {
