@@ -240,7 +240,9 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedctl backup - | ssh vault 'cat > sched.backup'
               schedctl backup verify /var/backups/sched/sched-2031-07-01T020000Z.backup
               schedctl backup /var/backups/sched-repository --follow --keep 7d   # a continuous backup
+              schedctl backup /var/backups/sched-repository --follow --copy-to offsite:sched-repository
               schedctl backup list /var/backups/sched-repository
+              schedctl backup new-base /var/backups/sched-repository
 
             To restore a backup, run 'schedd restore' on the machine of a new node.
             """,

@@ -24,7 +24,8 @@ internal sealed partial class ClusterEndpoint
     // When this node last audited each caller that reads the log. Accessed only on the scheduler.
     private readonly Dictionary<string, long> _auditedAtByLogReader = [];
 
-    private readonly record struct LogEnd(LogPosition Position, ulong Digest, long EpochUnixMs, long NowMs);
+    private readonly record struct LogEnd(
+        LogPosition Position, ulong Digest, long EpochUnixMs, long NowMs, int FeatureLevel);
 
     public override async Task<ReadLogResponse> ReadLog(ReadLogRequest request, ServerCallContext context)
     {
@@ -43,6 +44,7 @@ internal sealed partial class ClusterEndpoint
             HasMore = entries is [.., var last] && last.Index < end.Position.Index,
             MemberList = UnsafeByteOperations.UnsafeWrap(log.EncodedMemberList),
             Clock = Times.ToTimestamp(end.EpochUnixMs, end.NowMs),
+            FeatureLevel = end.FeatureLevel,
         };
     }
 
@@ -60,7 +62,8 @@ internal sealed partial class ClusterEndpoint
             },
             engine.Digest,
             engine.EpochUnixMs,
-            nowMs));
+            nowMs,
+            engine.FeatureLevel));
         if (!node.Runtime.IsLeading)
         {
             throw new NotLeaderException();

@@ -42,7 +42,8 @@ internal sealed class NodeMetrics : IDisposable
         AddGauge(
             "sched.backup.age", "s", "Time since this node last sent a complete backup.", () => Age(disk.LastBackupAt));
         AddGauge(
-            "sched.backup.archive.age", "s", "Age of the last log entry that a continuous backup can restore.",
+            "sched.backup.archive.age", "s",
+            "Age of the last log entry that a continuous backup can restore; with --copy-to, from its off-site copy.",
             () => status.Archive.GetAge(node.Time.GetUtcNow())?.TotalSeconds);
         AddGauge(
             "sched.memory.usage", "By", "Memory in use that cannot be reclaimed.",

@@ -76,11 +76,12 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
 
     /// <summary>
     /// The last log entry that a continuous backup can restore is more than five minutes old. The backup has stopped,
-    /// cannot keep up, or has no complete base.
+    /// cannot keep up, or has no intact base. With <c>--copy-to</c>, the alert is about the off-site copy.
     /// </summary>
     /// <remarks>
-    /// Read the log of the <see href="docs/operate/continuous-backup.md">continuous backup</see>, and check its disk.
-    /// If you have stopped it for good, run <c>schedctl alert clear NODE BACKUP_BEHIND</c>.
+    /// Read the log of the <see href="docs/operate/continuous-backup.md">continuous backup</see>, and check its disk
+    /// and its link to the other site. If you have stopped it for good, run
+    /// <c>schedctl alert clear NODE BACKUP_BEHIND</c>.
     /// </remarks>
     public const string BackupBehind = "BACKUP_BEHIND";
 

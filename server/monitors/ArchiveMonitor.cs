@@ -53,8 +53,8 @@ internal sealed class ArchiveMonitor(
         var age = progress.GetAge(now);
         _wasAlertRaised = isLeading && age > MaxAge;
         alerts.RaiseOrResolve(NodeAlerts.BackupBehind, !_wasAlertRaised ? null
-            : $"The continuous backup is {age!.Value.TotalMinutes:N0} minutes behind. A restore would lose all later "
-                + "changes.");
+            : $"The continuous backup or its off-site copy is {age!.Value.TotalMinutes:N0} minutes behind. A restore "
+                + "from it would lose all later changes.");
         if (progress.Current is var current && current != _saved && _file.TryWrite(current))
         {
             _saved = current;

@@ -34,14 +34,22 @@ internal static class BackupCommands
             Description = "Keep the newest N backups in the directory, and delete the others. Default: all. With "
                 + "--follow: how far back every point stays restorable. Default: 7d.",
         };
+        var copyTo = new EmptyAllowedOption("--copy-to")
+        {
+            HelpName = "REMOTE:PATH",
+            Description = "With --follow: keep an off-site copy at this rclone path. BACKUP_BEHIND then monitors the "
+                + "copy. Default, or if empty: no copy.",
+        };
         var backup = new Command("backup", "Backs up the whole cluster, using a follower node.")
         {
-            file, follow, keep,
+            file, follow, keep, copyTo, RepositoryCommands.NewBaseCommand(globals, environment),
             NewOffline("list", "Lists the times that a repository can restore.", RepositoryCommands.List),
             NewOffline("verify", "Checks every file and record of a backup or a repository.", Verify),
         };
         backup.SetAction(globals, environment, (context, parsed, stop) => parsed.GetValue(follow)
-            ? FollowAsync(context, parsed.GetValue(file)!, ParseWindow(parsed.GetValue(keep)), stop)
+            ? FollowAsync(
+                context, parsed.GetValue(file)!, ParseWindow(parsed.GetValue(keep)), parsed.GetValue(copyTo), stop)
+            : parsed.GetValue(copyTo) is not null ? throw new UsageException("--copy-to requires --follow.")
             : RunAsync(context, parsed.GetValue(file)!, ParseCount(parsed.GetValue(keep)), stop));
         return backup;
 
@@ -92,7 +100,7 @@ internal static class BackupCommands
     }
 
     private static async Task<int> FollowAsync(
-        CommandContext context, string path, TimeSpan window, CancellationToken stop)
+        CommandContext context, string path, TimeSpan window, string? copyTo, CancellationToken stop)
     {
         if (path == "-" || File.Exists(path))
         {
@@ -101,7 +109,7 @@ internal static class BackupCommands
 
         try
         {
-            await RepositoryCommands.FollowAsync(context, path, window, stop);
+            await RepositoryCommands.FollowAsync(context, path, window, copyTo, stop);
             return ExitCodes.Ok;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -2,10 +2,7 @@ using Sched.Wire.Api;
 
 namespace Sched.Cli.Cluster;
 
-/// <summary>
-/// Decides when a range needs a base: when it has none, when the newest is old, and when replaying the log after it
-/// would take long. Bases then take at most as much space as the log, apart from the periodic ones.
-/// </summary>
+/// <summary>Takes a base when a range has no intact base, when the newest is outdated, and on request.</summary>
 /// <param name="repository">The repository.</param>
 /// <param name="downloader">Takes the bases.</param>
 /// <param name="interval">The age at which a base is followed by a new one.</param>
@@ -15,50 +12,54 @@ internal sealed class BaseArchiver(
     BackupRepository repository, BaseDownloader downloader, TimeSpan interval, BackupProgress progress,
     TimeProvider time)
 {
-    // Replaying this much takes about a minute.
-    private const long MinLogBytesBetweenBases = 1L << 30;
+    private readonly BaseRequest _request = new(repository);
+    private string? _checkedRange;
+    private RestorableBase? _newest;
 
-    private NewestBase? _newest;
-
-    /// <param name="Range">The range.</param>
-    /// <param name="Base">The newest base from which the log continues to the range's end, if any.</param>
-    /// <param name="WrittenBytes">The value of <see cref="ArchiveEnd.WrittenBytes"/> at that base.</param>
-    private sealed record NewestBase(string Range, ArchivedBase? Base, long WrittenBytes);
-
-    /// <summary>The range that can be restored up to its end; null if there is none. Any thread may read it.</summary>
-    public string? RestorableRange => Volatile.Read(ref _newest) is { Base: not null } newest ? newest.Range : null;
+    /// <summary>The base that restores the latest state; null if there is none. Any thread may read it.</summary>
+    public RestorableBase? Newest => Volatile.Read(ref _newest);
 
     /// <summary>Takes a base if one is due.</summary>
     public async Task ArchiveIfDueAsync(ArchiveEnd end, CancellationToken stop)
     {
-        var newest = _newest?.Range == end.Range ? _newest : FindNewestBase(end);
-        Volatile.Write(ref _newest, newest);
-        if (newest.Base is not { } archived
-            || (time.GetUtcNow() - archived.ArchivedAt).Duration() >= interval
-            || end.WrittenBytes - newest.WrittenBytes >= Math.Max(MinLogBytesBetweenBases, archived.TotalBytes))
+        if (_checkedRange != end.Range)
         {
-            var taken = await downloader.DownloadAsync(end, newest.Base?.Backup.Member, stop);
-            Volatile.Write(ref _newest, new NewestBase(end.Range, taken, end.WrittenBytes));
+            Volatile.Write(ref _newest, FindNewestBase(end, stop));
+            _checkedRange = end.Range;
+        }
+
+        var isRequested = _request.IsPending;
+        if (isRequested || _newest is null || _newest.IsOutdated(end, time.GetUtcNow(), interval))
+        {
+            var taken = await downloader.DownloadAsync(end, _newest?.Base.Backup.Member, stop);
+            Volatile.Write(ref _newest, new RestorableBase(end.Range, taken, end.WrittenBytes));
+        }
+
+        if (isRequested)
+        {
+            _request.Complete();
         }
     }
 
-    // A base is of no use to the next entries if a file between them is missing or corrupt.
-    private NewestBase FindNewestBase(ArchiveEnd end)
+    // A base is of no use to the next entries if one of its files, or a file between them, is missing or corrupt.
+    private RestorableBase? FindNewestBase(ArchiveEnd end, CancellationToken stop)
     {
         if (repository.ListRanges(end.Range, static _ => { }) is not [.., var range]
             || range.LastIndex < end.Position.Index)
         {
-            return new NewestBase(end.Range, null, 0);
+            return null;
         }
 
         var newest = range.Bases[^1];
         var logs = range.Logs.Where(log => log.LastIndex > newest.Index).Select(static log => log.Path).ToList();
-        if (logs.Select(RepositoryCheck.FindLogProblem).OfType<string>().FirstOrDefault() is { } problem)
+        if ((downloader.CheckFiles(newest.Header.Files, stop)
+            ?? logs.Select(RepositoryCheck.FindLogProblem).OfType<string>().FirstOrDefault()) is { } problem)
         {
             progress.Warn($"{problem} The backup takes a new base. Check the disk.");
-            return new NewestBase(end.Range, null, 0);
+            return null;
         }
 
-        return new NewestBase(end.Range, newest, end.WrittenBytes - logs.Sum(static log => new FileInfo(log).Length));
+        return new RestorableBase(
+            end.Range, newest, end.WrittenBytes - logs.Sum(static log => new FileInfo(log).Length));
     }
 }

@@ -39,13 +39,38 @@ internal sealed class BaseDownloader(
         var header = await ReceiveAsync(end.Position.ClusterId, known, preferredNode, stop);
         _hasLastDownloadFailed = false;
         _corruptFiles.ExceptWith(header.Files.Select(BackupRepository.GetFileName));
-        CheckReusedFiles(header.Files.Where(file => known.Contains(BackupRepository.GetFileName(file))), stop);
+        var reused = header.Files.Where(file => known.Contains(BackupRepository.GetFileName(file)));
+        if (CheckFiles(reused, stop) is { } problem)
+        {
+            throw new IOException($"{problem} The next base downloads it again. Check the disk.");
+        }
+
         header.ArchivedAt = time.GetUtcNow().ToTimestamp();
         var archived = new ArchivedBase(
             _repository.GetPath(end.Range, header.Backup.Index, BackupRepository.BaseExtension), header);
         writer.Write(archived.Path, RepositoryFile.Encode(header));
         progress.BaseArchived(end.Range, archived);
         return archived;
+    }
+
+    /// <summary>
+    /// Checks files of a base, and returns the first problem, if any. The next base replaces a corrupt file, which also
+    /// repairs the earlier bases. It is never deleted, because a sync tool would then delete its intact copy.
+    /// </summary>
+    public string? CheckFiles(IEnumerable<ArchivedFile> files, CancellationToken stop)
+    {
+        string? firstProblem = null;
+        foreach (var file in files)
+        {
+            stop.ThrowIfCancellationRequested();
+            if (RepositoryCheck.FindProblem(_repository, file) is { } problem)
+            {
+                _corruptFiles.Add(BackupRepository.GetFileName(file));
+                firstProblem ??= problem;
+            }
+        }
+
+        return firstProblem;
     }
 
     private async Task<ArchivedBaseHeader> ReceiveAsync(
@@ -117,26 +142,5 @@ internal sealed class BaseDownloader(
             onProgress();
         });
         check.Finish();
-    }
-
-    // A file that has rotted must not spoil every later base. It is replaced, which also repairs the earlier bases, but
-    // never deleted, because a sync tool would then delete its intact copy.
-    private void CheckReusedFiles(IEnumerable<ArchivedFile> files, CancellationToken stop)
-    {
-        string? firstProblem = null;
-        foreach (var file in files)
-        {
-            stop.ThrowIfCancellationRequested();
-            if (RepositoryCheck.FindProblem(_repository, file) is { } problem)
-            {
-                _corruptFiles.Add(BackupRepository.GetFileName(file));
-                firstProblem ??= problem;
-            }
-        }
-
-        if (firstProblem is not null)
-        {
-            throw new IOException($"{firstProblem} The next base downloads it again. Check the disk.");
-        }
     }
 }

@@ -5,7 +5,7 @@ namespace Sched.Cli.Cluster;
 
 /// <summary>
 /// <c>backup --follow</c>: keeps a repository current. The log and the bases have separate loops and connections,
-/// because a base can take longer to download than the cluster retains its log.
+/// because a base can take longer to download than the cluster retains its log. So do their uploads.
 /// </summary>
 internal sealed class ContinuousBackup
 {
@@ -15,6 +15,9 @@ internal sealed class ContinuousBackup
     // Each attempt at a base makes a node take a checkpoint, so failed attempts back off.
     private static readonly TimeSpan MaxBaseRetryDelay = TimeSpan.FromMinutes(5);
 
+    // A failed upload is repeated with all its files, so failed attempts back off.
+    private static readonly TimeSpan MaxCopyRetryDelay = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan MaxBaseInterval = TimeSpan.FromDays(1);
     private static readonly TimeSpan MaxPruneInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
@@ -22,6 +25,7 @@ internal sealed class ContinuousBackup
     private readonly LogArchiver _log;
     private readonly BaseArchiver _bases;
     private readonly RepositoryPruner _pruner;
+    private readonly OffsiteCopy? _copy;
     private readonly BackupProgress _progress;
     private readonly TimeProvider _time;
     private readonly TimeSpan _pruneInterval;
@@ -30,15 +34,17 @@ internal sealed class ContinuousBackup
     /// <param name="logClient">Reads the log.</param>
     /// <param name="baseClient">Downloads the bases.</param>
     /// <param name="writer">The repository.</param>
+    /// <param name="copy">The repository's off-site copy, if any.</param>
     /// <param name="keep">The retention window.</param>
     /// <param name="progress">Receives the events.</param>
     /// <param name="time">The clock.</param>
     public ContinuousBackup(
-        SchedClient logClient, SchedClient baseClient, RepositoryWriter writer, TimeSpan keep, BackupProgress progress,
-        TimeProvider time)
+        SchedClient logClient, SchedClient baseClient, RepositoryWriter writer, OffsiteCopy? copy, TimeSpan keep,
+        BackupProgress progress, TimeProvider time)
     {
-        (_progress, _time) = (progress, time);
-        _log = new LogArchiver(new ClusterService.ClusterServiceClient(logClient.Invoker), writer, progress, time);
+        (_copy, _progress, _time) = (copy, progress, time);
+        _log = new LogArchiver(
+            new ClusterService.ClusterServiceClient(logClient.Invoker), writer, copy, progress, time);
         _bases = new BaseArchiver(
             writer.Repository, new BaseDownloader(baseClient.Admin, writer, progress, time),
             keep < MaxBaseInterval ? keep : MaxBaseInterval, progress, time);
@@ -54,8 +60,10 @@ internal sealed class ContinuousBackup
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task[] loops =
         [
-            RepeatAsync("log", token => _log.ArchiveAsync(_bases.RestorableRange, token), PollInterval, ended.Token),
+            RepeatAsync("log", token => _log.ArchiveAsync(_bases.Newest?.Range, token), PollInterval, ended.Token),
             RepeatAsync("bases", MaintainBasesAsync, MaxBaseRetryDelay, ended.Token),
+            RepeatAsync("off-site log", CopyLogAsync, MaxCopyRetryDelay, ended.Token),
+            RepeatAsync("off-site bases", SyncCopyAsync, MaxBaseRetryDelay, ended.Token),
         ];
         var first = await Task.WhenAny(loops);
         await ended.CancelAsync();
@@ -75,6 +83,26 @@ internal sealed class ContinuousBackup
         if (_log.End is { } end)
         {
             await _bases.ArchiveIfDueAsync(end, stop);
+        }
+
+        return false;
+    }
+
+    private async Task<bool> CopyLogAsync(CancellationToken stop)
+    {
+        if (_copy is not null)
+        {
+            await _copy.CopyLogAsync(_log.End, stop);
+        }
+
+        return false;
+    }
+
+    private async Task<bool> SyncCopyAsync(CancellationToken stop)
+    {
+        if (_copy is not null && _bases.Newest is { } newest)
+        {
+            await _copy.SyncIfDueAsync(newest, stop);
         }
 
         return false;

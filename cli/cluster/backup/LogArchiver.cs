@@ -9,7 +9,8 @@ namespace Sched.Cli.Cluster;
 /// repository ends, it starts a new range at the end of the cluster's log.
 /// </summary>
 internal sealed class LogArchiver(
-    ClusterService.ClusterServiceClient cluster, RepositoryWriter writer, BackupProgress progress, TimeProvider time)
+    ClusterService.ClusterServiceClient cluster, RepositoryWriter writer, OffsiteCopy? copy, BackupProgress progress,
+    TimeProvider time)
 {
     private ArchiveEnd? _end;
     private Timestamp? _clusterTime;
@@ -45,11 +46,9 @@ internal sealed class LogArchiver(
     /// <param name="stop">Cancels the request.</param>
     public async Task<bool> ArchiveAsync(string? restorableRange, CancellationToken stop)
     {
-        var request = new ReadLogRequest
-        {
-            After = _end?.Position,
-            RestorableUntil = _end?.Range == restorableRange ? _end?.Position.Time : null,
-        };
+        // The cluster's alert is about the copy, if there is one, because only that survives the loss of the site.
+        var restorable = _end?.Range != restorableRange ? null : copy is null ? _end?.Position : copy.RestorableEnd;
+        var request = new ReadLogRequest { After = _end?.Position, RestorableUntil = restorable?.Time };
         var response = await cluster.ReadLogAsync(request, cancellationToken: stop);
         Volatile.Write(ref _clusterTime, response.Clock);
         var end = _end;
@@ -62,12 +61,13 @@ internal sealed class LogArchiver(
         if (response.Entries.Count > 0)
         {
             var (header, content) = ArchivedLog.Encode(response);
-            writer.Write(
-                writer.Repository.GetPath(end.Range, header.Last.Index, BackupRepository.LogExtension), content);
+            var path = writer.Repository.GetPath(end.Range, header.Last.Index, BackupRepository.LogExtension);
+            writer.Write(path, content);
+            copy?.AddLog(path);
             end = new ArchiveEnd(end.Range, header.Last, end.WrittenBytes + content.Length);
         }
 
-        Volatile.Write(ref _end, end);
+        Volatile.Write(ref _end, end with { FeatureLevel = response.FeatureLevel });
         return response.HasMore;
     }
 }
@@ -76,4 +76,5 @@ internal sealed class LogArchiver(
 /// <param name="Range">The name of its range.</param>
 /// <param name="Position">The entry, or the one after which the range begins, which has no time.</param>
 /// <param name="WrittenBytes">The size of the log files that this process has added to the range.</param>
-internal sealed record ArchiveEnd(string Range, LogPosition Position, long WrittenBytes);
+/// <param name="FeatureLevel">The cluster's feature level at the last response; 0 if it is unknown.</param>
+internal sealed record ArchiveEnd(string Range, LogPosition Position, long WrittenBytes, int FeatureLevel = 0);

@@ -1,27 +1,57 @@
+using System.CommandLine;
 using System.Text.Json.Nodes;
 using Sched.Wire.Api;
 
 namespace Sched.Cli.Cluster;
 
-/// <summary>The forms of <c>backup</c> for a repository: <c>--follow</c>, <c>list</c> and <c>verify</c>.</summary>
+/// <summary>The forms of <c>backup</c> for a repository: <c>--follow</c> and its subcommands.</summary>
 internal static class RepositoryCommands
 {
     private const int MaxProblemsShown = 20;
 
-    public static async Task FollowAsync(CommandContext context, string path, TimeSpan keep, CancellationToken stop)
+    private static readonly TimeSpan RequestPollInterval = TimeSpan.FromMilliseconds(500);
+
+    public static async Task FollowAsync(
+        CommandContext context, string path, TimeSpan keep, string? copyTo, CancellationToken stop)
     {
+        var time = context.Environment.Time;
         using var writer = new RepositoryWriter(new BackupRepository(path));
         using var baseClient = context.NewClient();
         var progress = new BackupProgress(context.Printer, context.Environment.Error);
+        var copy = copyTo is null or ""
+            ? null
+            : new OffsiteCopy(writer.Repository, new RcloneTarget(path, copyTo), keep, time);
         try
         {
-            await new ContinuousBackup(context.Client, baseClient, writer, keep, progress, context.Environment.Time)
-                .RunAsync(stop);
+            await new ContinuousBackup(context.Client, baseClient, writer, copy, keep, progress, time).RunAsync(stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // This is the normal way for the command to end.
         }
+    }
+
+    public static Command NewBaseCommand(GlobalOptions globals, CliEnvironment environment)
+    {
+        var path = new Argument<string>("path") { Description = "The repository's directory." };
+        var command = new Command("new-base", "Makes a running continuous backup take a base now, and waits for it.")
+        {
+            path,
+        };
+        command.SetAction(globals, environment, async (context, parsed, stop) =>
+        {
+            try
+            {
+                await RequestBaseAsync(context, new BackupRepository(parsed.GetValue(path)!), stop);
+                return ExitCodes.Ok;
+            }
+            catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
+            {
+                return new ErrorReport(ExitCodes.Rejected, "NO_BACKUP", e.Message)
+                    .Write(environment.Error, context.Printer.IsJson);
+            }
+        });
+        return command;
     }
 
     /// <exception cref="InvalidDataException">Nothing can be restored.</exception>
@@ -42,7 +72,29 @@ internal static class RepositoryCommands
         {
             throw new InvalidDataException(
                 $"'{path}' has missing or corrupt files. Copy them again if you can. Otherwise 'schedd restore' still "
-                + "restores what precedes them, and prints how far it got.");
+                + "restores what precedes them, and 'schedctl backup new-base' makes the latest state restorable.");
+        }
+    }
+
+    private static async Task RequestBaseAsync(
+        CommandContext context, BackupRepository repository, CancellationToken stop)
+    {
+        var request = new BaseRequest(repository);
+        request.Send();
+        if (!context.Printer.IsJson)
+        {
+            await context.Environment.Error.WriteLineAsync(
+                "Waiting for the base. The backup's log shows any errors, and Ctrl-C does not cancel the request.");
+        }
+
+        while (request.IsPending)
+        {
+            await Task.Delay(RequestPollInterval, context.Environment.Time, stop);
+        }
+
+        if (repository.ReadBases() is [.., (var range, { } archived)])
+        {
+            new BackupProgress(context.Printer, context.Environment.Error).BaseArchived(range, archived);
         }
     }
 

@@ -16,13 +16,13 @@ internal sealed class RepositoryPruner(BackupRepository repository, TimeSpan kee
     /// <exception cref="IOException">The base that the window needs is corrupt, so nothing was deleted.</exception>
     public void Prune(DateTimeOffset now, DateTimeOffset clusterTime)
     {
-        var bases = ReadBases();
+        var bases = repository.ReadBases();
         var first = bases.FindLast(each => each.Base is { } archived && now - archived.ArchivedAt >= keep
             && clusterTime - archived.Backup.Clock.ToDateTimeOffset() >= keep);
         if (first.Base is not null)
         {
             DeleteBefore(first.Range, first.Base);
-            bases = ReadBases();
+            bases = repository.ReadBases();
         }
 
         // If a base is unreadable, there is no way to tell which files it needs.
@@ -31,25 +31,6 @@ internal sealed class RepositoryPruner(BackupRepository repository, TimeSpan kee
             var needed = bases.SelectMany(static each => each.Base!.Header.Files).Select(repository.GetPath);
             Directory.GetFiles(repository.FilesDirectory).Where(BackupRepository.IsOwnFile).Except(needed).ToList()
                 .ForEach(File.Delete);
-        }
-    }
-
-    private List<(string Range, ArchivedBase? Base)> ReadBases() =>
-    [
-        .. from range in repository.ListRangeNames()
-           from path in repository.ListPaths(range, BackupRepository.BaseExtension)
-           select (range, TryReadBase(path)),
-    ];
-
-    private static ArchivedBase? TryReadBase(string path)
-    {
-        try
-        {
-            return ArchivedBase.Read(path);
-        }
-        catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
-        {
-            return null;
         }
     }
 

@@ -10,7 +10,8 @@ namespace Sched.Cli.Cluster;
 /// </summary>
 internal sealed class RepositoryWriter : IDisposable
 {
-    private const string TemporaryDirectoryName = ".tmp";
+    public const string TemporaryDirectoryName = ".tmp";
+
     private const string LockFileName = "lock";
 
     private readonly string _temporaryDirectory;
@@ -38,6 +39,20 @@ internal sealed class RepositoryWriter : IDisposable
     }
 
     public BackupRepository Repository { get; }
+
+    /// <summary>Whether a process has opened the repository for writing.</summary>
+    public static bool IsRunning(BackupRepository repository)
+    {
+        try
+        {
+            File.OpenHandle(Path.Combine(repository.Root, TemporaryDirectoryName, LockFileName)).Dispose();
+            return false;
+        }
+        catch (IOException e)
+        {
+            return e is not (FileNotFoundException or DirectoryNotFoundException);
+        }
+    }
 
     /// <summary>Creates a range. Returns its name, which sorts last even if the clock went back.</summary>
     public string CreateRange(DateTimeOffset now)

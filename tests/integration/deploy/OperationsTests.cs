@@ -95,6 +95,7 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
         await machines[1].RunAsync($"""
             {start}
             until {list.Trim()}; do sleep 1; done
+            {page.Scripts("Repair a repository")[0]}
             {page.Scripts("Monitor the backup")[0]}
             runuser -u sched-worker -- test ! -r /var/backups/sched-repository -a ! -r /etc/sched/archive.token
             systemctl disable --now sched-backup

@@ -1,3 +1,5 @@
+extern alias cli;
+
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Sched.Tests.Integration.Metrics;
@@ -16,6 +18,8 @@ namespace Sched.Tests.Integration.Programs;
 /// </summary>
 public sealed class ContinuousBackupTests : IAsyncLifetime
 {
+    private const string NoRclone = "There is no 'rclone' on the PATH. .ci/install installs it.";
+
     private ScheddCluster _cluster = null!;
     private RunningProgram _backup = null!;
     private BackupRepository _repository = null!;
@@ -147,9 +151,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
         _backup.Kill();
         ChangeLastByte(index);
 
-        // An old base makes the next one due. That one shares the store's index with it.
-        older.Header.ArchivedAt.Seconds -= 86_400;
-        await File.WriteAllBytesAsync(older.Path, RepositoryFile.Encode(older.Header), Stop);
+        // The next base shares the store's index with it.
         await FollowAsync("base");
         var last = await ArchiveAsync("last");
         _backup.Kill();
@@ -159,6 +161,107 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
         var snapshot = _repository.GetPath(Ranges[0].Bases[1].Header.Files[^1]);
         ChangeLastByte(snapshot);
         MessageAssert.Has((await RestoreAsync(0, "--until-index", last.Split('@')[1])).Text, snapshot, last);
+    }
+
+    [Fact]
+    public async Task A_corrupt_base_is_replaced_at_startup_and_on_request()
+    {
+        await FollowAsync("base");
+        await ArchiveAsync("first");
+        _backup.Kill();
+        MessageAssert.Has((await RunAsync("backup", "new-base", _repository.Root)).Error, "NO_BACKUP");
+        var corrupt = CorruptNewestBase();
+        await RestoreAsync(1);
+
+        await FollowAsync("base");
+
+        MessageAssert.Has(_backup.Text, corrupt);
+        var second = await ArchiveAsync("second");
+        MessageAssert.Has((await RestoreAsync(0, "--until-index", second.Split('@')[1])).Text, second);
+
+        CorruptNewestBase();
+        var taken = await RunAsync("backup", "new-base", _repository.Root, "-o", "json");
+
+        Assert.Equal(Ranges[^1].Bases[^1].Index, (long)Assert.Single(ParseLines(taken.Out))["index"]!);
+        var third = await ArchiveAsync("third");
+        MessageAssert.Has((await RestoreAsync(0, "--until-index", third.Split('@')[1])).Text, third);
+
+        string CorruptNewestBase()
+        {
+            var path = _repository.GetPath(Ranges[0].Bases[^1].Header.Files[^1]);
+            ChangeLastByte(path);
+            return path;
+        }
+    }
+
+    [Fact]
+    public async Task A_base_of_a_lower_feature_level_is_followed_by_a_new_base()
+    {
+        await FollowAsync("base");
+        await ArchiveAsync("first");
+        _backup.Kill();
+        var older = Ranges[0].Bases[0];
+        var level = older.Backup.FeatureLevel--;
+        await File.WriteAllBytesAsync(older.Path, RepositoryFile.Encode(older.Header), Stop);
+
+        await FollowAsync("base");
+        await ArchiveAsync("second");
+
+        Assert.Equal([level - 1, level], Ranges[0].Bases.Select(static each => each.Backup.FeatureLevel));
+    }
+
+    [Fact]
+    public async Task The_age_is_that_of_the_offsite_copy_which_catches_up_after_an_outage()
+    {
+        Assert.SkipUnless(InstalledPrograms.Has("rclone"), NoRclone);
+        var (site, away) = (_cluster.PathOf("site"), _cluster.PathOf("away"));
+        var copy = new BackupRepository(Path.Combine(site, "copy"));
+        await FollowAsync("base", "--copy-to", copy.Root);
+        await ArchiveAsync("first");
+        await CopyHasAsync(Ranges[0].LastIndex);
+
+        // A file in place of the directory makes every upload fail.
+        Directory.Move(site, away);
+        await File.WriteAllTextAsync(site, "", Stop);
+        await Eventually.HoldsAsync(
+            async () => await Node.SubmitAsync($"{Guid.NewGuid()}") is null && await GetAgeAsync() > 10,
+            "the age exceeds that of the repository");
+        await _backup.WaitForOutputAsync("rclone copy");
+        File.Delete(site);
+        Directory.Move(away, site);
+
+        var last = await ArchiveAsync("last");
+        await CopyHasAsync(Ranges[0].LastIndex);
+        await Eventually.HoldsAsync(
+            async () => await Node.SubmitAsync($"{Guid.NewGuid()}") is null && await GetAgeAsync() < 10,
+            "the age has dropped");
+        _backup.Kill();
+        _repository = copy;
+        MessageAssert.Has((await RestoreAsync(0, "--until-index", last.Split('@')[1])).Text, last);
+
+        Task CopyHasAsync(long index) => Eventually.Holds(
+            () => Directory.Exists(copy.RangesDirectory)
+                && copy.ListRanges(static _ => { }) is [var range] && range.LastIndex >= index,
+            "the copy has caught up");
+
+        async Task<double> GetAgeAsync() =>
+            (await Scrape.OfAsync(Node.Address)).Value("sched_backup_archive_age_seconds");
+    }
+
+    [Fact]
+    public async Task Rclone_lists_uploads_and_deletes_only_the_named_files()
+    {
+        Assert.SkipUnless(InstalledPrograms.Has("rclone"), NoRclone);
+        Directory.CreateDirectory(_repository.FilesDirectory);
+        string[] names = ["files/a", "files/b;c", "files/d"];
+        Array.ForEach(names, name => File.WriteAllText(Path.Combine(_repository.Root, name), name));
+        var target = new cli::Sched.Cli.Cluster.RcloneTarget(_repository.Root, _cluster.PathOf("copy"));
+        Assert.Empty(await target.ListAsync(Stop));
+
+        await target.UploadAsync(["files/a", "files/b;c", "files/expired"], Stop);
+        await target.DeleteAsync(["files/a"], Stop);
+
+        Assert.Equal(KeyValuePair.Create("files/b;c", 9L), Assert.Single(await target.ListAsync(Stop)));
     }
 
     private static JsonNode[] ParseLines(string text) =>
@@ -179,11 +282,12 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     // Starts the backup, and returns the awaited event.
-    private async Task<JsonNode?> FollowAsync(string? awaitedEvent)
+    private async Task<JsonNode?> FollowAsync(string? awaitedEvent, params string[] options)
     {
         _backup?.Dispose();
         _backup = new RunningProgram(
-            Checkout.Schedctl, ["backup", _repository.Root, "--follow", "-o", "json"], $"http://{Node.Address}");
+            Checkout.Schedctl, ["backup", _repository.Root, "--follow", "-o", "json", .. options],
+            $"http://{Node.Address}");
         if (awaitedEvent is null)
         {
             return null;

@@ -71,6 +71,14 @@ public sealed partial class BackupRepository(string path)
         ];
     }
 
+    /// <summary>Reads the headers of all bases, oldest first. A base is null if its header is corrupt.</summary>
+    public List<(string Range, ArchivedBase? Base)> ReadBases() =>
+    [
+        .. from range in ListRangeNames()
+           from file in ListPaths(range, BaseExtension)
+           select (range, TryReadBase(file)),
+    ];
+
     /// <summary>Reads the headers of all files, and returns what can be restored, oldest first.</summary>
     /// <param name="report">Receives a sentence for each file that is missing, incomplete or unreadable.</param>
     /// <exception cref="InvalidDataException">The directory is not a repository.</exception>
@@ -126,6 +134,18 @@ public sealed partial class BackupRepository(string path)
         }
 
         return headers;
+    }
+
+    private static ArchivedBase? TryReadBase(string file)
+    {
+        try
+        {
+            return ArchivedBase.Read(file);
+        }
+        catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
+        {
+            return null;
+        }
     }
 
     private ArchivedBase ReadCompleteBase(string file)
