@@ -6,8 +6,7 @@ namespace Sched.JepsenStyle.Durability;
 
 /// <summary>
 /// Performs rolling upgrades and rollbacks under load, killing the leader after each. Finally it finalizes the upgrade
-/// and checks that the old version can no longer start. From the baseline, it also runs the old clients throughout, and
-/// probes the new features before and after the finalization.
+/// and checks that the old version can no longer start. From the baseline, it also runs the old clients throughout.
 /// </summary>
 /// <param name="schedd">The path of the old version of schedd.</param>
 /// <param name="next">The path of the new version.</param>
@@ -25,12 +24,7 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    // The response fields that the baseline lacks.
-    private static readonly string[] NewFields = ["pauses", "key_overrides", "max_handler_pause", "has_parent_result"];
-
     private long _longestGapMs;
-
-    private bool IsFromBaseline => forgotten is null;
 
     /// <summary>Upgrades this build to the version that <c>mutants next</c> has written to a directory.</summary>
     public static UpgradeSuite ToNextVersion(string schedd, string directory) => new(
@@ -49,25 +43,13 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string place)
     {
-        using var cluster = new ProductionCluster(schedd, place)
-        {
-            Seed = seed,
-            Timeout = Timeout,
-            IgnoredFields = IsFromBaseline ? NewFields : [],
-        };
+        using var cluster = new ProductionCluster(schedd, place) { Seed = seed, Timeout = Timeout };
         await cluster.StartAsync(CancellationToken.None);
         using var old = oldSchedctl is null ? null : new OldClients(oldSchedctl, cluster);
-
-        // The baseline cannot serve a continuous backup.
-        using var backup = IsFromBaseline ? null : await RunningBackup.StartAsync(cluster, place);
+        using var backup = await RunningBackup.StartAsync(cluster, place);
         for (var i = 0; i < rounds; i++)
         {
             yield return await RollOutAsync(cluster, old, seed + i, next, "upgrade");
-            if (IsFromBaseline)
-            {
-                yield return await ProbeAsync(cluster, seed + i, isEnabled: false);
-            }
-
             yield return await RollOutAsync(cluster, old, seed + i, schedd, "rollback");
         }
 
@@ -78,39 +60,29 @@ internal sealed class UpgradeSuite(string schedd, string next, string? forgotten
 
         yield return await RollOutAsync(cluster, old, seed + rounds, next, "upgrade");
         yield return await FinishAsync(cluster, old, seed);
-        if (backup is not null)
-        {
-            yield return await ReplayAsync(cluster, backup, seed);
-        }
-
-        if (IsFromBaseline)
-        {
-            yield return await ProbeAsync(cluster, seed, isEnabled: true);
-            yield return await RollOutAsync(cluster, old, seed, next, "restart");
-        }
-
+        yield return await ReplayAsync(cluster, backup, seed);
         yield return new Round(Kind, seed, RoundResult.Held, $"longest pause: {_longestGapMs} ms without a submit");
     }
 
-    // The only base is the old version's, so the restore replays every upgrade, rollback and the finalization.
+    // The finalization makes the backup take a second base. Without that base, a restore starts from the old version's,
+    // and replays every upgrade, rollback and the finalization.
     private async Task<Round> ReplayAsync(ProductionCluster cluster, RunningBackup backup, int seed)
     {
-        var digest = await backup.SampleDigestAsync();
+        await cluster.WaitForAsync(
+            () => Task.FromResult(backup.ListRanges() is [{ Bases.Count: 2 }]), "a new base", CancellationToken.None);
+        var newBase = backup.ListRanges()[0].Bases[1];
+        var digest = "";
+        await cluster.WaitForAsync(
+            async () => RunningBackup.IndexOf(digest = await backup.SampleDigestAsync()) >= newBase.Index,
+            "a state after the new base", CancellationToken.None);
         await cluster.WaitForAsync(() => Task.FromResult(backup.Covers(digest)), "the backup", CancellationToken.None);
-        var restored = await backup.RestoreDigestAsync(next, "--until-index", digest.Split('@')[1]);
-        var isWell = restored == digest && backup.ListRanges() is [{ Bases.Count: 1 }];
+        await backup.KillAsync();
+        var fromNew = await backup.RestoreDigestAsync(next, "--until-index", digest.Split('@')[1]);
+        File.Delete(newBase.Path);
+        var fromOld = await backup.RestoreDigestAsync(next, "--until-index", digest.Split('@')[1]);
         return new Round(
-            Kind, seed, isWell ? RoundResult.Held : RoundResult.Failed,
-            $"a restore across the upgrade has state {restored}, and the cluster had {digest}");
-    }
-
-    // The new features must be rejected for as long as a rollback is possible.
-    private static async Task<Round> ProbeAsync(ProductionCluster cluster, int seed, bool isEnabled)
-    {
-        using var grpc = new LevelTwoProbe(cluster, ApiTransports.SendGrpcAsync, isEnabled);
-        using var json = new LevelTwoProbe(cluster, ApiTransports.SendJsonAsync, isEnabled);
-        var requests = $"{await grpc.RunAsync()} gRPC and {await json.RunAsync()} JSON requests for new features";
-        return new Round(Kind, seed, RoundResult.Held, $"{requests} {(isEnabled ? "took effect" : "were rejected")}");
+            Kind, seed, fromNew == digest && fromOld == digest ? RoundResult.Held : RoundResult.Failed,
+            $"the cluster had state {digest}; a restore has {fromNew} from the new base, and {fromOld} from the old");
     }
 
     private async Task<Round> RollOutAsync(

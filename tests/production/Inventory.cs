@@ -9,7 +9,7 @@ namespace Sched.Tests.Production;
 /// Everything that the API shows of the cluster's configuration and of the <see cref="SampleObjects"/>. All fields are
 /// compared unless they are listed here, so a new field is covered without a change.
 /// </summary>
-internal sealed class Inventory(string[] ignoredFields)
+internal sealed class Inventory
 {
     // These fields describe the moment of the read, not the object.
     private static readonly HashSet<string> Momentary =
@@ -18,17 +18,14 @@ internal sealed class Inventory(string[] ignoredFields)
         "NotificationChannel.waiting",
     ];
 
-    private readonly HashSet<string> _ignored = [.. Momentary, .. ignoredFields];
     private readonly SortedDictionary<string, JsonNode> _objects = new(StringComparer.Ordinal);
 
     public IEnumerable<string> Names => _objects.Keys;
 
     /// <param name="connect">Creates a client with a token.</param>
-    /// <param name="ignoredFields">More fields that are not compared.</param>
-    public static async Task<Inventory> ReadAsync(
-        Tokens tokens, Func<string, Sdk.SchedClient> connect, string[] ignoredFields)
+    public static async Task<Inventory> ReadAsync(Tokens tokens, Func<string, Sdk.SchedClient> connect)
     {
-        var inventory = new Inventory(ignoredFields);
+        var inventory = new Inventory();
         using var admin = connect(tokens.Admin);
         await inventory.ReadConfigurationAsync(admin);
         foreach (var space in (string[])[SampleObjects.Namespace, Checklist.Operations])
@@ -64,11 +61,11 @@ internal sealed class Inventory(string[] ignoredFields)
         select $"{field} from {before[field]?.ToJsonString() ?? "nothing"} to "
             + (after[field]?.ToJsonString() ?? "nothing");
 
-    private void ClearIgnored(IMessage message)
+    private static void ClearMomentary(IMessage message)
     {
         foreach (var field in message.Descriptor.Fields.InDeclarationOrder())
         {
-            if (_ignored.Contains(field.Name) || _ignored.Contains($"{message.Descriptor.Name}.{field.Name}"))
+            if (Momentary.Contains(field.Name) || Momentary.Contains($"{message.Descriptor.Name}.{field.Name}"))
             {
                 field.Accessor.Clear(message);
             }
@@ -76,7 +73,7 @@ internal sealed class Inventory(string[] ignoredFields)
             var value = field.Accessor.GetValue(message);
             foreach (var inner in (value as IList ?? new[] { value }).OfType<IMessage>())
             {
-                ClearIgnored(inner);
+                ClearMomentary(inner);
             }
         }
     }
@@ -171,7 +168,7 @@ internal sealed class Inventory(string[] ignoredFields)
 
     private void Add(string name, IMessage message)
     {
-        ClearIgnored(message);
+        ClearMomentary(message);
         _objects[name] = JsonNode.Parse(JsonFormatter.Default.Format(message))!;
     }
 }

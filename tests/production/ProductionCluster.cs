@@ -26,9 +26,6 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
     /// <summary>How far cluster time may be ahead of this machine's clock. It has whole milliseconds.</summary>
     public TimeSpan ClockTolerance { get; init; } = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>The response fields that the inventory ignores, because only some of the versions have them.</summary>
-    public string[] IgnoredFields { get; init; } = [];
-
     public Tokens Tokens { get; private set; } = null!;
 
     /// <summary>The clients' copy of the cluster's CA. Clients read it for each new connection.</summary>
@@ -75,7 +72,7 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
     {
         await FindLeaderAsync(cancellation);
         var violations = _workload!.CheckAsync().WaitAsync(cancellation);
-        var inventory = await Inventory.ReadAsync(Tokens, NewClient, IgnoredFields);
+        var inventory = await Inventory.ReadAsync(Tokens, NewClient);
         string[] findings = [.. inventory.ChangesSince(_inventory), .. await violations];
         await ConvergeAsync(cancellation);
         return [.. findings, .. await TestChannelAsync(cancellation)];
@@ -167,7 +164,7 @@ internal sealed class ProductionCluster(string schedd, string directory, int nod
         _workload = new WorkloadRunner(
             Seed, ClientOptions(Tokens.Admin), WorkerOptions(Tokens.Workload), ClockTolerance);
         await _workload.PrepareAsync();
-        _inventory = await Inventory.ReadAsync(Tokens, NewClient, IgnoredFields);
+        _inventory = await Inventory.ReadAsync(Tokens, NewClient);
     }
 
     // Each node decrypts the channel with its own copy of the cluster secret, so each one must send a notification.

@@ -15,10 +15,10 @@ internal sealed class OldClients : IDisposable
     private static readonly TimeSpan SubmitInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    // The lists include objects that use new features, and the puts change objects that have new fields.
+    // The responses may have fields that the old version lacks, and the puts change objects that may have them.
     private static readonly string[] Commands =
     [
-        "cluster status", "queue list", $"job list --id {LevelTwoProbe.Prefix}", $"queue put {Queue} --max-attempts 20",
+        "cluster status", "queue list", $"job list --queue {Queue}", $"queue put {Queue} --max-attempts 20",
         "namespace put default --create-queues true",
     ];
 
