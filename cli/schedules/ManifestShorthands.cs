@@ -8,13 +8,11 @@ namespace Sched.Cli.Schedules;
 /// </summary>
 internal static class ManifestShorthands
 {
-    private const string FormerLateAfter = "grace";
-
     // The keys that define when a schedule fires. Every schedule needs at least one.
     private static readonly string[] Times =
         ["cron", "every", "every_days", "rrule", "at", "fixed_delay", "manual", "times"];
 
-    private static readonly string[] OfSchedule = ["namespace", "description", FormerLateAfter];
+    private static readonly string[] OfSchedule = ["namespace", "description"];
 
     // Retry policy keys, which may also appear directly under the job.
     private static readonly string[] OfRetry = [.. JsonShape.Of(V1.RetryPolicy.Descriptor).Names];
@@ -47,9 +45,7 @@ internal static class ManifestShorthands
         var labels = schedule.Map("labels") ?? new YamlMap(schedule.Line, []);
         labels = Derive(labels, "description", schedule["description"], "description");
         var plain = Derive(schedule.Without(OfSchedule), "set", set.Length > 0 ? Text(schedule, set) : null, "set");
-        return Derive(plain, "late_after", schedule[FormerLateAfter], FormerLateAfter)
-            .With("labels", labels)
-            .With("job", schedule["job"] is YamlMap job ? JobOf(job) : null);
+        return plain.With("labels", labels).With("job", schedule["job"] is YamlMap job ? JobOf(job) : null);
     }
 
     private static YamlMap JobOf(YamlMap map)

@@ -147,7 +147,7 @@ internal sealed class PutScheduleCommand
         string name, string description, GlobalOptions globals, CliEnvironment environment,
         Func<ParseResult, SchedClient, CancellationToken, Task<ScheduleResult>> call)
     {
-        _lateAfter.Aliases.Add("--grace"); // Its previous name.
+        _lateAfter.Aliases.Add("--grace");
         var command = new Command(name, description)
         {
             _name, _cron, _every, _fixedDelay, _manual, _rrule, _at, _exclude, _noExclude, _zone, _type, _queue,

@@ -188,9 +188,7 @@ internal sealed class LocalMember(
     private async Task AdoptMembersAsync(NodeReport report)
     {
         var isSameCluster = report.ClusterId.Length > 0 && report.ClusterId == peers.GetClusterId()?.ToString();
-
-        // Older server versions report only the member list's version number, without the list itself.
-        var isNewer = report.MembersVersion > raft.MembersVersion && !report.MemberList.IsEmpty;
+        var isNewer = report.MembersVersion > raft.MembersVersion;
 
         // Skip this while the disk is hung, because adopting the list writes to disk and would block the exchange of
         // status reports.

@@ -70,9 +70,6 @@ internal sealed partial class WorkerConnection(
     private bool _isWelcomeQueued;
     private bool _isClosed;
 
-    // An increase that is not committed can be lost, and a worker may resend its acks to the next leader.
-    private int CommittedFeatureLevel => node.Host.Read(static engine => engine.FeatureLevel);
-
     // See KeepAliveAck.stream_time_ms.
     private long StreamTimeMs => Math.Max(1, (long)node.Time.GetElapsedTime(_helloArrivedAt).TotalMilliseconds);
 
@@ -245,7 +242,6 @@ internal sealed partial class WorkerConnection(
                 TtlMs = session.TtlMs,
                 Resumed = session.IsResumed,
                 LostTokens = { session.LostLeaseTokens },
-                FeatureLevel = CommittedFeatureLevel,
             },
         };
 
@@ -489,7 +485,6 @@ internal sealed partial class WorkerConnection(
     {
         var ack = new KeepAliveAck { Sequence = keepAlive.Sequence, StreamTimeMs = StreamTimeMs };
         await session.KeepAliveAsync();
-        ack.FeatureLevel = CommittedFeatureLevel;
         EnqueueMessage(new ServerMessage { KeepAlive = ack }, bytes);
     }
 

@@ -2,7 +2,7 @@
 
 // Each option, with the names that other job queues use for it.
 const OPTIONS: Record<string, string> = {
-  endpoints: "url urls endpoint host hosts nodes servers address baseUrl broker brokerUrl connection",
+  endpoints: "url endpoint host hosts nodes servers address baseUrl broker brokerUrl connection",
   slots: "concurrency maxConcurrency workerCount workers threads",
   queues: "queue",
   shutdownTimeout: "stopTimeout timeout",
@@ -13,12 +13,9 @@ const OPTIONS: Record<string, string> = {
   due: "eta at runAt startAt scheduledAt dueAt enqueueAt when",
   delay: "countdown runIn enqueueIn after",
   uniqueKey: "unique deduplication debounce",
-  uniqueScope: "scope",
   maxAttempts: "attempts tries retry retries maxRetries",
-  retryDelays: "delays retryDelay defaultRetryDelay",
+  retryDelays: "retryDelay defaultRetryDelay",
   retryBackoff: "backoff",
-  retryBackoffMax: "backoffMax",
-  retryMaxAge: "maxAge",
   runTimeout: "timeout timeLimit softTimeLimit jobTimeout",
   startDeadline: "expires ttl deadline",
   onSuccess: "then link",
@@ -45,7 +42,6 @@ const ELSEWHERE = Object.entries({
   "payload data job queue key priority maxAttempts runTimeout":
     "A job's payload and options are arguments of its definition's submit() or prepare().",
   "id delay due uniqueKey batch after": "This call does not take it, but submit() does.",
-  onFailure: "Pass 'onDependencyFailure' beside 'after'.",
 });
 
 /** Returns a sentence with the fix for an option that is not among the known ones. */

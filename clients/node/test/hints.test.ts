@@ -22,7 +22,7 @@ const mentions =
     error instanceof TypeError && parts.every((part) => error.message.includes(part));
 
 for (const [call, wrong, fix] of [
-  ["client", "urls", "Use 'endpoints'"],
+  ["client", "url", "Use 'endpoints'"],
   ["client", "connection", "Use 'endpoints'"],
   ["definition", "attempts", "Use 'maxAttempts'"],
   ["definition", "retry", "Use 'maxAttempts'"],

@@ -28,7 +28,7 @@ CALLS: dict[str, Callable[..., object]] = {
 @pytest.mark.parametrize(
     ("call", "wrong", "fix"),
     [
-        ("client", "urls", "'endpoints'"),
+        ("client", "url", "'endpoints'"),
         ("client", "broker", "'endpoints'"),
         ("definition", "max_retries", "'max_attempts'"),
         ("definition", "retry", "'max_attempts'"),

@@ -5,7 +5,7 @@ from collections.abc import Collection
 
 # Each option, with the names that other job queues use for it.
 _OPTIONS = {
-    "endpoints": "url urls endpoint host hosts nodes servers address base_url broker broker_url connection",
+    "endpoints": "url endpoint host hosts nodes servers address base_url broker broker_url connection",
     "slots": "concurrency max_concurrency worker_count workers threads",
     "queues": "queue",
     "shutdown_timeout": "stop_timeout timeout",
@@ -16,12 +16,9 @@ _OPTIONS = {
     "due": "eta at run_at start_at scheduled_at due_at enqueue_at when",
     "delay": "countdown run_in enqueue_in after",
     "unique_key": "unique deduplication debounce",
-    "unique_scope": "scope",
     "max_attempts": "attempts tries retry retries max_retries",
-    "retry_delays": "delays retry_delay default_retry_delay",
+    "retry_delays": "retry_delay default_retry_delay",
     "retry_backoff": "backoff",
-    "retry_backoff_max": "backoff_max",
-    "retry_max_age": "max_age",
     "run_timeout": "timeout time_limit soft_time_limit job_timeout",
     "start_deadline": "expires ttl deadline",
     "on_success": "then link",
@@ -46,7 +43,6 @@ _ELSEWHERE = {
     "concurrency max_concurrency slots": "Set the worker's 'slots', or sched.queue(name, max_concurrency=...).",
     "rate rate_limit limiter": "Declare the queue's limit: sched.queue(name, rate=...).",
     "name": "Pass the job type as the first argument.",
-    "on_failure": "Pass 'on_dependency_failure' beside 'after'.",
 }
 
 _METHODS = {

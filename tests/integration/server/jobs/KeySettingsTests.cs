@@ -74,8 +74,6 @@ public sealed class KeySettingsTests(OneNode fixture) : IDisposable
         await _queues.ResumeKeyAsync(
             new() { Queue = Queue, Key = "a", Source = PauseSource.Handler }, cancellationToken: Stop);
         Assert.Single((await worker.LeasesAsync()).Leases);
-        Assert.True(await worker.TryKeepAliveAsync());
-        Assert.Equal(Sched.Engine.FeatureLevels.MaxSupported, (await worker.NextAsync()).KeepAlive.FeatureLevel);
     }
 
     [Fact]

@@ -22,7 +22,6 @@ public sealed class ManifestTests
     }
 
     [Theory]
-    [InlineData("grace: 2h", "late_after: 2h")]
     [InlineData("description: 5", "labels: {description: '5'}")]
     [InlineData("dst_gap: next-valid", "dst_gap: NEXT_VALID")]
     [InlineData("cron: '@daily'", "times: {cron: ['@daily'], time_zone: UTC}")]
@@ -82,7 +81,6 @@ public sealed class ManifestTests
     [InlineData("job: {type: t}\nlabels:\n  a: [b]", "5|\"labels.a\"")]
     [InlineData("job: {command: a, shell: /bin/bash}", "3|'shell'")]
     [InlineData("job: {command: a, content_type: text/plain}", "3|content_type|text/plain|'command'")]
-    [InlineData("job: {type: t}\ngrace: 1h\nlate_after: 2h", "5|late_after|'grace'")]
     [InlineData("job: {type: t}\ndescription: a\nlabels: {description: b}", "5|description: b")]
     [InlineData("job: {type: t}\ntime_zone: UTC\ntimes: {time_zone: Asia/Tokyo}", "5|\"times.time_zone\"")]
     [InlineData("job: {type: t}\npolicy: {max_runs: 1}\nmax_runs: 2", "5|\"max_runs\"")]

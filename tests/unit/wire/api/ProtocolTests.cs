@@ -10,8 +10,9 @@ using ProtoField = Google.Protobuf.Reflection.FieldDescriptorProto.Types;
 namespace Sched.Tests.Unit.Api;
 
 /// <summary>
-/// Clients may lag the cluster by months, and node versions differ during an upgrade, so nothing may be removed from a
-/// released .proto file, except for preview features. <c>make record-release</c> records the protocol of a new release.
+/// Clients may lag the cluster by months, and node versions differ during an upgrade, so a released .proto file may
+/// lose only preview features, and unused fields whose numbers and names it reserves. <c>make record-release</c>
+/// records the protocol of a new release.
 /// </summary>
 public sealed class ProtocolTests
 {
@@ -25,12 +26,29 @@ public sealed class ProtocolTests
         "JobTypeWindow.", "StatsWindow.",
     ];
 
+    // No node or client of a release from which a rolling upgrade is possible reads or needs these.
+    private static readonly (MessageDescriptor Message, string Name, int Number, FieldType Type)[] RemovedFields =
+    [
+        (JobSpec.Descriptor, "parent_lease", 22, FieldType.String),
+        (Welcome.Descriptor, "feature_level", 5, FieldType.Int32),
+        (KeepAliveAck.Descriptor, "feature_level", 2, FieldType.Int32),
+    ];
+
     public static TheoryData<string> Releases =>
         [.. Directory.GetFiles(Repository.Absolute(Dir), "*.txt").Select(static it => Path.GetFileName(it)[..^4])];
 
     [Theory, MemberData(nameof(Releases))]
     public void RPCs_and_fields_are_never_removed(string release) => Assert.Empty(
-        File.ReadLines(Repository.Absolute($"{Dir}/{release}.txt")).Where(IsStable).Except(Protocol()));
+        File.ReadLines(Repository.Absolute($"{Dir}/{release}.txt")).Where(IsStable).Except(Protocol())
+            .Except(RemovedFields.Select(static it => $"{it.Message.FullName}.{it.Name} = {it.Number} {it.Type}")));
+
+    [Fact]
+    public void The_number_and_the_name_of_a_removed_field_are_reserved() => Assert.All(RemovedFields, static removed =>
+    {
+        var message = removed.Message.ToProto();
+        Assert.Contains(removed.Name, message.ReservedName);
+        Assert.Contains(message.ReservedRange, range => range.Start == removed.Number);
+    });
 
     [Theory]
     [InlineData("sched.v1.Forecast.due = 2 repeated Int64", false)]
