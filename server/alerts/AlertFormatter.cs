@@ -87,9 +87,9 @@ internal sealed class AlertFormatter(RelativeTimes times)
             RateLimitPersists => FormatPersistentRateLimit(alert, ns, subject),
             QueueFlooded => (
                 $"Queue '{subject}' received {FormatJobCount(alert.Count)} within ten minutes, ten "
-                    + $"times as many as in any hour of the last week.{alert.Cause}",
-                "They run normally. If they were submitted by mistake, pause the queue first.",
-                ShellCommand.For(subject, ns, "queue pause")),
+                    + $"times its usual peak.{alert.Cause}",
+                "They run normally. No action is needed unless they were submitted by mistake.",
+                ShellCommand.Of(ns, "job list", ("--queue", subject))),
             JobsFailing => (
                 $"{FormatJobCount(alert.Count)} of type '{subject}' failed repeatedly: {alert.Cause}",
                 $"{DescribeRetries(alert)} Jobs of other types succeed.",

@@ -14,23 +14,21 @@ namespace Sched.Server.Alerts;
 internal sealed class FloodDetector(Replica node)
 {
     private const int MinFloodJobs = 100_000;
-    private const int BusiestHourMultiplier = 10;
+    private const int PeakMultiplier = 10;
     private const int QueuesScannedPerStep = 10_000;
     private const int SubmitterSampleSize = 16;
     private const int MinReceivedJobsToTrack = 1_000;
     private const long AlertDurationMs = 24 * 3_600_000;
-    private const long WindowMs = 600_000;
-    private const long SampleIntervalMs = 60_000;
 
     private readonly StatsHistory _statsHistory = new(node);
     private readonly JobOriginReader _originReader = new(node);
-    private readonly Dictionary<uint, Queue<(long AtMs, long Jobs)>> _receivedSamplesByQueue = [];
+    private readonly Dictionary<uint, QueueArrivals> _arrivalsByQueue = [];
     private bool _hasPreviousSample;
 
     /// <summary>Clears the counts. Called while another node is leader.</summary>
     public void ResetSamples()
     {
-        _receivedSamplesByQueue.Clear();
+        _arrivalsByQueue.Clear();
         _hasPreviousSample = false;
     }
 
@@ -57,15 +55,22 @@ internal sealed class FloodDetector(Replica node)
                 await node.Scheduler.YieldAsync();
             }
 
-            // Skip queues that never had many jobs.
+            // Skip queues that never had many jobs. A deleted queue with the same number may have had them.
             if (queue.ReceivedJobCount < MinReceivedJobsToTrack)
             {
+                _arrivalsByQueue.Remove(queue.QueueNumber);
                 continue;
             }
 
-            var jobs = queue.ReceivedJobCount - GetReceivedAtWindowStart(queue);
+            var arrivals = GetArrivals(queue, nowMs);
+            var jobs = arrivals.Record(nowMs, queue.ReceivedJobCount);
+            if (jobs >= MinFloodJobs / PeakMultiplier)
+            {
+                arrivals.RecordPeak(nowMs, jobs);
+            }
+
             var isOpen = open.Count > 0 && open.Contains(CreateAlertKey(queue));
-            if (jobs >= MinFloodJobs && jobs >= await GetFloodThresholdAsync(queue.QueueNumber))
+            if (jobs >= MinFloodJobs && await IsUnusualAsync(queue.QueueNumber, arrivals, jobs))
             {
                 found.Add(new DetectedAlert(CreateAlertKey(queue), jobs)
                 {
@@ -84,40 +89,41 @@ internal sealed class FloodDetector(Replica node)
         return found;
     }
 
-    // Returns the flood threshold: ten times the job count of the queue's busiest hour. It is never below the count of
-    // the busiest day, because a queue may receive a whole day's jobs simultaneously.
-    private async Task<long> GetFloodThresholdAsync(uint queue)
-    {
-        var (hour, day) = await _statsHistory.GetPeakStartCountsAsync(queue, node.Runtime.NowMs - WindowMs);
-        return Math.Max(BusiestHourMultiplier * hour, day);
-    }
-
-    // Returns the queue's received-job count as of ten minutes ago, or the earliest recorded count if there is none
-    // that old.
-    private long GetReceivedAtWindowStart(QueueLoad queue)
+    // Without a day of history, nothing is known to be unusual. The leader's memory ends with its term, so the stored
+    // starts can raise the threshold too: to that of a day, because a queue may receive a whole day's jobs at once.
+    private async Task<bool> IsUnusualAsync(uint queue, QueueArrivals arrivals, long jobs)
     {
         var nowMs = node.Runtime.NowMs;
-        if (!_receivedSamplesByQueue.TryGetValue(queue.QueueNumber, out var counts))
+        var stats = node.Host.Read(engine => engine.Queues.GetStats(PeriodOwner.Queue, queue));
+        var sinceMs = stats.AllTime.Counts.StartedAttempts > 0
+            ? Math.Min(stats.FirstSampleMs, arrivals.SinceMs)
+            : arrivals.SinceMs;
+        if (nowMs - sinceMs < QueueArrivals.DayMs || jobs < PeakMultiplier * arrivals.GetPeak(nowMs))
         {
-            _receivedSamplesByQueue[queue.QueueNumber] = counts = [];
+            return false;
+        }
+
+        var (hour, day) = await _statsHistory.GetPeakStartCountsAsync(queue, nowMs - QueueArrivals.WindowMs);
+        return jobs >= Math.Max(PeakMultiplier * hour, day);
+    }
+
+    private QueueArrivals GetArrivals(QueueLoad queue, long nowMs)
+    {
+        if (!_arrivalsByQueue.TryGetValue(queue.QueueNumber, out var arrivals))
+        {
+            _arrivalsByQueue[queue.QueueNumber] = arrivals = new QueueArrivals(nowMs);
             if (_hasPreviousSample)
             {
                 // The queue first appeared after the previous check, so count all of its jobs as new.
-                counts.Enqueue((nowMs, 0));
+                arrivals.Record(nowMs, 0);
+            }
+            else
+            {
+                arrivals.RecordBacklog(queue.LiveJobCount);
             }
         }
 
-        if (counts.Count == 0 || nowMs - counts.Last().AtMs >= SampleIntervalMs)
-        {
-            counts.Enqueue((nowMs, queue.ReceivedJobCount));
-        }
-
-        while (nowMs - counts.Peek().AtMs > WindowMs)
-        {
-            counts.Dequeue();
-        }
-
-        return counts.Peek().Jobs;
+        return arrivals;
     }
 
     private AlertKey CreateAlertKey(QueueLoad queue) => node.Host.Read(engine => new AlertKey(

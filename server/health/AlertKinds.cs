@@ -30,8 +30,10 @@ internal static class AlertKinds
     public const string QueueStuck = "QUEUE_STUCK";
 
     /// <summary>
-    /// A queue received more than 100,000 jobs in ten minutes. That is ten times as many as in any hour of its last
-    /// week, and more than on any day.
+    /// A queue received at least 100,000 jobs in ten minutes, ten times as many as in any other ten minutes that the
+    /// leader has seen in the last week. The queue has been in use for a day, and has not started a tenth as many jobs
+    /// in any hour of that week, nor as many on any day. For its first day, a new leader counts the backlog that it
+    /// found as one such peak.
     /// </summary>
     /// <remarks>
     /// The message names the submitter. If the jobs are a mistake, pause the queue, then run <c>schedctl job cancel

@@ -17,7 +17,6 @@ public sealed class AlertEndToEndTests : IAsyncLifetime
 {
     private const string Shop = "shop";
     private const string Clock = "SCHED_TEST_CLOCK";
-    private const string Flood = "QUEUE_FLOODED shop parcels";
     private const int WillNotRun = 6;
 
     private static readonly string[] InShop =
@@ -26,13 +25,6 @@ public sealed class AlertEndToEndTests : IAsyncLifetime
         "QUEUE_WITHOUT_WORKERS shop images", "SCHEDULE_LATE shop backup", "SCHEDULE_LATE shop bills",
         "NO_HANDLER shop unknown", "WORKER_QUARANTINED shop broken",
     ];
-
-    private static readonly JobRequest Parcel = new()
-    {
-        Type = "parcel",
-        Queue = "parcels",
-        Delay = TimeSpan.FromHours(1),
-    };
 
     private static readonly RetryPolicy Often = new() { MaxAttempts = 500, Delays = [TimeSpan.FromSeconds(3)] };
 
@@ -87,15 +79,8 @@ public sealed class AlertEndToEndTests : IAsyncLifetime
         SetClock(_cluster[2], seconds: 0);
         await TellsAsync([]);
 
-        // If this node was the leader, the next one counts jobs only from its first check on.
         _cluster[2].Process.Kill();
         await TellsAsync(["MEMBER_UNREACHABLE n3"]);
-        await _client.SubmitManyAsync([.. Enumerable.Repeat(Parcel, 100_000)], Cancelled);
-        alerts = await TellsAsync(["MEMBER_UNREACHABLE n3", Flood]);
-        await RunAsync(alerts.Single(static it => KeyOf(it) == Flood).GetProperty("command").GetString()!);
-
-        // Fix the flooded queue as docs/reference/alerts.md recommends.
-        await RunAsync("schedctl job cancel --queue parcels -n shop");
         Directory.Delete(_cluster[2].Directory, recursive: true);
         _cluster[2].Start(_cluster.Members);
         alerts = await TellsAsync(["MEMBER_DATA_LOST n3"]);
@@ -103,7 +88,7 @@ public sealed class AlertEndToEndTests : IAsyncLifetime
         await TellsAsync([]);
 
         Assert.Equal(
-            [.. InShop, "CLOCK_SKEW n3", "MEMBER_UNREACHABLE n3", "MEMBER_DATA_LOST n3", Flood],
+            [.. InShop, "CLOCK_SKEW n3", "MEMBER_UNREACHABLE n3", "MEMBER_DATA_LOST n3"],
             _begun.Keys.ToHashSet());
 
         // Each alert must have fired exactly once, except that on a busy machine n3 can become unreachable twice.

@@ -282,7 +282,7 @@ public sealed class AlertMonitorTests : IDisposable
     {
         Start("mail", TimeSpan.Zero);
         SubmitMany(usual, TimeSpan.Zero);
-        _cluster.Leader.Rest(TimeSpan.FromHours(2));
+        _cluster.Leader.Rest(TimeSpan.FromHours(25));
 
         SubmitMany(100_000, TimeSpan.FromDays(1));
         _cluster.Leader.Rest(TimeSpan.FromMinutes(2));
@@ -292,6 +292,28 @@ public sealed class AlertMonitorTests : IDisposable
         _cluster.ChangeLeader();
         _cluster.Leader.Rest(TimeSpan.FromHours(1));
         Assert.Equal(isAlert ? ["QUEUE_FLOODED mail"] : [], _cluster.Open);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Neither_the_first_import_nor_a_daily_import_of_delayed_jobs_is_a_flood(bool changesLeader)
+    {
+        Start("mail", TimeSpan.Zero);
+        SubmitMany(1, TimeSpan.Zero);
+        _cluster.Leader.Rest(TimeSpan.FromMinutes(10));
+        SubmitMany(120_000, TimeSpan.FromDays(20));
+        _cluster.Leader.Rest(TimeSpan.FromHours(24));
+        if (changesLeader)
+        {
+            _cluster.ChangeLeader();
+        }
+
+        _cluster.Leader.Rest(TimeSpan.FromMinutes(10));
+        SubmitMany(130_000, TimeSpan.FromDays(20));
+        _cluster.Leader.Rest(TimeSpan.FromMinutes(20));
+
+        Assert.Empty(_cluster.Opened);
     }
 
     [Theory]
