@@ -54,7 +54,7 @@ public static partial class RecurrenceText
         : rule.StartsWith(Delay, StringComparison.Ordinal) && times is { FixedDelay: null, Manual: false }
             ? times with { FixedDelay = rule[Delay.Length..] }
         : rule == Manual && times.FixedDelay is null ? times with { Manual = true }
-        : rule.Contains("FREQ=", StringComparison.Ordinal) ? times with { RRule = [.. times.RRule, rule] }
+        : rule.Contains("FREQ=", StringComparison.OrdinalIgnoreCase) ? times with { RRule = [.. times.RRule, rule] }
         : PointForm().IsMatch(rule) ? times with { At = [.. times.At, rule] }
         : times with { Cron = [.. times.Cron, rule] };
 

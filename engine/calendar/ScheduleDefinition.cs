@@ -83,6 +83,9 @@ public sealed record DaysSpec(int IntervalDays, IReadOnlyList<string> TimesOfDay
 /// <param name="Text">The rule, such as <c>DTSTART:20260101T090000;FREQ=MONTHLY;BYDAY=-1FR</c>.</param>
 public sealed record RRuleSpec(string Text) : TimeSpec
 {
+    /// <summary>Returns a rule in upper case. RFC 5545 makes its names and values case-insensitive.</summary>
+    public static string Normalize(string text) => text.ToUpperInvariant();
+
     /// <summary>Estimates the most expanded times that the compiled rule keeps in memory.</summary>
     /// <exception cref="CalendarException">The rule is not valid.</exception>
     public long EstimateStoredTimes() => RRuleTimes.EstimateStoredTimes(Text);

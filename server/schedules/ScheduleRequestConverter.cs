@@ -192,7 +192,7 @@ internal sealed class ScheduleRequestConverter(
         var definition = new ScheduleSpec
         {
             Name = owner,
-            Times = WithIanaTimeZone(schedule.Times),
+            Times = Normalize(schedule.Times),
             Labels = { schedule.Labels },
             Runbook = schedule.Runbook,
             Set = schedule.Set,
@@ -219,12 +219,21 @@ internal sealed class ScheduleRequestConverter(
     }
 
     private static long ComputeTimesHash(ScheduleTimes times) => ScheduleTimesCompiler.ShiftsToBusinessDays(times)
-        ? (long)(ContentHash.HashBytes(WithIanaTimeZone(times).ToByteArray()) >> 1)
+        ? (long)(ContentHash.HashBytes(Normalize(times).ToByteArray()) >> 1)
         : 0;
 
-    /// <summary>Returns the times as they are stored: with UTC as the default, and without a Windows name.</summary>
-    public static ScheduleTimes WithIanaTimeZone(ScheduleTimes times) =>
-        new(times) { TimeZone = times.TimeZone.Length == 0 ? "UTC" : ZoneData.ToIanaName(times.TimeZone) };
+    /// <summary>
+    /// Returns the times as they are stored: with UTC as the default, without a Windows name, and with RRULEs in upper
+    /// case, which is the only form that every release reads.
+    /// </summary>
+    public static ScheduleTimes Normalize(ScheduleTimes times)
+    {
+        var stored = times.Clone();
+        stored.TimeZone = times.TimeZone.Length == 0 ? "UTC" : ZoneData.ToIanaName(times.TimeZone);
+        stored.Rrule.Clear();
+        stored.Rrule.Add(times.Rrule.Select(RRuleSpec.Normalize));
+        return stored;
+    }
 
     private static ApiError? ValidateUnusedOptions(string field, ScheduleSpec schedule) =>
         UnusedScheduleOptions.Find(schedule).Aggregate(

@@ -73,7 +73,7 @@ internal sealed class ParsedRRule
                 $"The rule has more than {Limits.MaxPatternLength} characters. Shorten it.");
         }
 
-        var rule = new ParsedRRule(text);
+        var rule = new ParsedRRule(RRuleSpec.Normalize(text));
         rule.ReadParts();
         rule.ParseFrequency();
         rule.ValidateParts();

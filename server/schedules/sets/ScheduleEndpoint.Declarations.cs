@@ -196,6 +196,6 @@ internal sealed partial class ScheduleEndpoint
 
         var deleted = _changeHistory.GetRevisionSpec(deletion.PreviousRevision);
         return deleted.Set == request.Set && declared.Times is { } times
-            && deleted.Times.Equals(ScheduleRequestConverter.WithIanaTimeZone(times));
+            && deleted.Times.Equals(ScheduleRequestConverter.Normalize(times));
     }
 }

@@ -25,6 +25,8 @@ public sealed class RRuleTests
     [InlineData("DTSTART:20260101T090000;FREQ=DAILY;UNTIL=20260102T085959", "UTC", "2026-01-01T09:00")]
     [InlineData("DTSTART:20250407;FREQ=YEARLY;BYDAY=1MO;UNTIL=20270201", "UTC", "2026-01-05T00:00 2027-01-04T00:00")]
     [InlineData("DTSTART:20250407;FREQ=YEARLY;BYYEARDAY=15,40;UNTIL=20260201", "UTC", "2026-01-15T00:00")]
+    [InlineData(
+        "dtstart:20260101t090000 rrule:Freq=Weekly;byday=mo;count=2", "UTC", "2026-01-05T09:00 2026-01-12T09:00")]
     public void A_rule_fires(string rule, string zone, string fires) =>
         Assert.Equal(fires,
             string.Join(' ', ScheduleBuilder.From(ScheduleBuilder.Of(new RRuleSpec(rule), zone), "2026-01-01", 3)));
@@ -66,7 +68,7 @@ public sealed class RRuleTests
     [Theory]
     [InlineData("", "FREQ", "")]
     [InlineData("FREQ=HOURLY", "FREQ", "")]
-    [InlineData("FREQ=daily", "FREQ", "")]
+    [InlineData("FREQ=dayly", "FREQ", "")]
     [InlineData("FREQ=DAILY;FREQ=DAILY", "FREQ", "")]
     [InlineData("FREQ=DAILY;BYDAY", "RRULE", "NAME=VALUE")]
     [InlineData("FREQ=DAILY;X=1", "X", "")]

@@ -2,6 +2,7 @@ using Google.Protobuf.WellKnownTypes;
 using Sched.Calendar;
 using Sched.Server.Requests;
 using Sched.Server.Schedules;
+using Sched.Tests.Fakes;
 using Sched.Tests.Wording;
 using Sched.V1;
 using Xunit;
@@ -20,6 +21,22 @@ public sealed class ScheduleTimesValidatorTests
     private static readonly string Costly = $"FREQ=YEARLY;BYYEARDAY={Numbers};BYDAY=MO;BYSETPOS=200";
 
     private readonly ScheduleTimesValidator _check = new("default", ZoneData.Embedded, minIntervalMs: 1_000, _ => null);
+
+    [Fact]
+    public void A_rule_is_stored_in_upper_case()
+    {
+        var schedule = new ScheduleSpec
+        {
+            Name = "a",
+            Times = new() { Rrule = { "freq=weekly;byday=mo" } },
+            Job = new() { Type = "t" },
+        };
+
+        Assert.Null(new ScheduleRequestConverter(0, "default", ZoneData.Embedded, AnyCaller.Anna)
+            .ValidateAndConvert(new PutSchedule { Schedule = schedule }, "schedules", out var stored));
+
+        Assert.Equal(["FREQ=WEEKLY;BYDAY=MO"], ScheduleSpec.Parser.ParseFrom(stored.Definition.Span).Times.Rrule);
+    }
 
     [Fact]
     public void Expensive_rules_exhaust_the_step_budget_of_a_request()
