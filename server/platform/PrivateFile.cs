@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Sched.Server.Platform;
 
 /// <summary>Reads a file that no other user of the machine may read, such as the cluster's secret.</summary>
@@ -7,7 +5,7 @@ internal static class PrivateFile
 {
     public const string FileNameRequiredMessage = "requires a file name, not the file's content.";
 
-    private const int MaxFileBytes = 64 << 10;
+    private const int MaxFileChars = 64 << 10;
 
     private const UnixFileMode ForbiddenPermissions =
         UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.GroupWrite;
@@ -42,8 +40,9 @@ internal static class PrivateFile
                     $"--{setting}: other users can read or change '{path}'. Run: chmod 600 {path}");
             }
 
-            var bytes = new byte[MaxFileBytes];
-            return Encoding.UTF8.GetString(bytes, 0, file.ReadAtLeast(bytes, MaxFileBytes, throwOnEndOfStream: false));
+            using var reader = new StreamReader(file);
+            var text = new char[MaxFileChars];
+            return new string(text, 0, reader.ReadBlock(text));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

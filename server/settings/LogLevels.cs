@@ -6,7 +6,8 @@ internal static class LogLevels
     /// <summary>Returns the configured level. If it is invalid, adds to <see cref="RawSettings.Errors"/>.</summary>
     public static LogLevel FromSettings(RawSettings raw)
     {
-        switch (raw.GetValue(SettingKeys.LogLevel) ?? SettingKeys.Find(SettingKeys.LogLevel).Default)
+        var text = raw.GetValue(SettingKeys.LogLevel) ?? SettingKeys.Find(SettingKeys.LogLevel).Default!;
+        switch (text.ToLowerInvariant())
         {
             case "debug":
                 return LogLevel.Debug;
@@ -16,9 +17,9 @@ internal static class LogLevels
                 return LogLevel.Warning;
             case "error":
                 return LogLevel.Error;
-            case var other:
+            default:
                 raw.Errors.Add(
-                    $"--{SettingKeys.LogLevel}: '{other}' is not one of debug, information, warning, error.");
+                    $"--{SettingKeys.LogLevel}: '{text}' is not one of debug, information, warning, error.");
                 return LogLevel.Information;
         }
     }

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Text;
 using System.Text.Json;
 
 namespace Sched.Server.Settings;
@@ -10,6 +11,12 @@ namespace Sched.Server.Settings;
 /// </summary>
 internal sealed class RawSettings
 {
+    private const string NotText = "is not UTF-8 text. Save it as UTF-8.";
+
+    // Replacing an invalid byte could silently name another directory.
+    private static readonly UTF8Encoding StrictUtf8 =
+        new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
+
     private readonly Dictionary<string, string[]> _valuesByName = new(StringComparer.Ordinal);
     private readonly IReadOnlyDictionary<string, string[]> _commandLineOptions;
     private readonly IDictionary _environment;
@@ -17,7 +24,14 @@ internal sealed class RawSettings
     private RawSettings(IReadOnlyDictionary<string, string[]> flags, IList<string> errors, IDictionary environment) =>
         (_commandLineOptions, Errors, _environment) = (flags, errors, environment);
 
+    /// <summary>The JSON that a configuration file may use.</summary>
+    public static JsonDocumentOptions JsonOptions { get; } =
+        new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+
     public IList<string> Errors { get; }
+
+    /// <summary>Whether the configuration file could not be parsed, so that its settings are unknown.</summary>
+    public bool IsFileUnreadable { get; private set; }
 
     public bool IsDev { get; private set; }
 
@@ -70,7 +84,7 @@ internal sealed class RawSettings
 
     public bool IsSwitchOn(string name)
     {
-        switch (GetValue(name))
+        switch (GetValue(name)?.ToLowerInvariant())
         {
             case null or "false":
                 return false;
@@ -132,20 +146,24 @@ internal sealed class RawSettings
     {
         try
         {
-            ReadJson(path, File.ReadAllBytes(path));
+            ReadJson(path, File.ReadAllText(path, StrictUtf8));
+        }
+        catch (DecoderFallbackException)
+        {
+            RejectFile(path, NotText);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            Errors.Add($"--config: '{path}' cannot be read: {e.Message}");
+            RejectFile(path, $"cannot be read: {e.Message}");
         }
     }
 
     /// <summary>Reads the content of a configuration file.</summary>
-    internal void ReadJson(string path, ReadOnlyMemory<byte> content)
+    internal void ReadJson(string path, string content)
     {
         try
         {
-            using var document = JsonDocument.Parse(content);
+            using var document = JsonDocument.Parse(content, JsonOptions);
             foreach (var property in document.RootElement.EnumerateObject())
             {
                 ReadProperty(path, property);
@@ -153,8 +171,16 @@ internal sealed class RawSettings
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            Errors.Add($"--config: '{path}' is not a JSON object: {e.Message}");
+            RejectFile(path, content.Contains('\0', StringComparison.Ordinal)
+                ? NotText
+                : $"is not a JSON object: {e.Message}");
         }
+    }
+
+    private void RejectFile(string path, string problem)
+    {
+        Errors.Add($"--config: '{path}' {problem}");
+        IsFileUnreadable = true;
     }
 
     private void ReadProperty(string path, JsonProperty property)

@@ -15,13 +15,16 @@ internal sealed class SettingsValidator(RawSettings raw)
 
     private readonly IList<string> _errors = raw.Errors;
 
-    // A node with no name, members or peer addresses configured runs as a single-node cluster.
+    // A node with no members or peer addresses configured runs as a single-node cluster.
     private readonly bool _isSingleNode =
-        new[] { SettingKeys.NodeName, SettingKeys.Member, SettingKeys.RaftListener, SettingKeys.PeerListener }
+        new[] { SettingKeys.Member, SettingKeys.RaftListener, SettingKeys.PeerListener }
             .All(key => raw.GetValues(key).Count == 0);
 
     /// <summary>Returns the settings, or null if there are errors in <see cref="RawSettings.Errors"/>.</summary>
-    public NodeSettings? Validate()
+    /// <remarks>An unreadable file is the only error, because it may have the settings that seem missing.</remarks>
+    public NodeSettings? Validate() => raw.IsFileUnreadable ? null : ValidateValues();
+
+    private NodeSettings? ValidateValues()
     {
         var (name, data) = (ReadRequired(SettingKeys.NodeName), ReadRequired(SettingKeys.DataDir));
         var api = ParseEndPoint(SettingKeys.ApiListener, GetValueOrDefault(SettingKeys.ApiListener));
@@ -351,12 +354,13 @@ internal sealed class SettingsValidator(RawSettings raw)
     private LogFormat ReadLogFormat()
     {
         var text = GetValueOrDefault(SettingKeys.LogFormat);
-        if (text is not ("text" or "json"))
+        var format = text.ToLowerInvariant();
+        if (format is not ("text" or "json"))
         {
             _errors.Add($"--{SettingKeys.LogFormat}: '{text}' is not one of text, json.");
         }
 
-        return text == "json" ? LogFormat.Json : LogFormat.Text;
+        return format == "json" ? LogFormat.Json : LogFormat.Text;
     }
 
     private void CheckName(string key, string name)

@@ -16,9 +16,6 @@ internal static class RejoinSetup
 {
     private static readonly JsonSerializerOptions IndentedJsonOptions = new() { WriteIndented = true };
 
-    private static readonly JsonDocumentOptions LenientJsonOptions =
-        new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
-
     /// <summary>Replaces the peer port with that of the node's own member entry, if the settings have one.</summary>
     public static SetupOptions WithConfiguredPeerPort(SetupOptions options) =>
         ReadConfigFile(options.ConfigPath)[SettingKeys.Member] is JsonValue own
@@ -84,7 +81,7 @@ internal static class RejoinSetup
     {
         try
         {
-            return JsonNode.Parse(File.ReadAllText(path), documentOptions: LenientJsonOptions) as JsonObject ?? [];
+            return JsonNode.Parse(File.ReadAllText(path), documentOptions: RawSettings.JsonOptions) as JsonObject ?? [];
         }
         catch (JsonException e)
         {

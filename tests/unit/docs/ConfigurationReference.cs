@@ -15,7 +15,8 @@ internal static class ConfigurationReference
             "server/settings/SettingKeys.cs and the doc comments of the exit codes",
             "This page lists the settings and exit codes of `schedd`. Flags override environment variables, which "
             + "override the JSON file given with `--config FILE`. In the file, a setting has its flag's name without "
-            + "the leading dashes, and a switch is `true` or `false`. For subcommands and the development node "
+            + "the leading dashes, and a switch is `true` or `false`. The file may have comments, and is UTF-8, or "
+            + "UTF-16 with a byte-order mark. For subcommands and the development node "
             + "(`--dev`), run `schedd --help`. To check the settings without starting a node, add `--check-config`.");
         page.Paragraph(
             "An unknown flag or name in the file is an error. So is a variable that resembles a setting, such as "

@@ -41,7 +41,7 @@ internal static class SettingsTarget
         var raw = ScheddArguments.Read([.. words.Where(word => !IsVariable(word))], variables);
         if (fileAt >= 0)
         {
-            raw.ReadJson("a.json", Encoding.UTF8.GetBytes(text[(fileAt + 2)..]));
+            raw.ReadJson("a.json", text[(fileAt + 2)..]);
         }
 
         if (!HasOnlyAddresses(raw))
