@@ -72,6 +72,50 @@ public sealed partial class WorkerTests
         Assert.Equal(ErrorCode.Unauthenticated, Assert.Throws<SchedException>(() => _pump.Run(worker)).Code);
     }
 
+    [Theory]
+    [InlineData("utf-8", "secret", "Bearer secret")]
+    [InlineData("utf-16", "secret", "Bearer secret")]
+    [InlineData("utf-8", "", null)]
+    public void A_byte_order_mark_and_a_line_end_are_no_part_of_the_token(string encoding, string token, string? header)
+    {
+        var (file, sent) = (Path.GetTempFileName(), new List<string?>());
+        File.WriteAllText(file, $"{token}\r\n", System.Text.Encoding.GetEncoding(encoding));
+
+        var worker = RunWithTokenFile(file, sent);
+        var stream = _cluster.NextStream();
+        stream.Welcome();
+        File.Delete(file);
+
+        Assert.Equal([header], sent);
+        Stop(worker, stream);
+    }
+
+    [Theory]
+    [InlineData("secret\nsecond")]
+    [InlineData("secret\u00a0\u200b")]
+    [InlineData("secret\0")]
+    public void A_token_that_is_no_header_value_is_rejected_without_being_shown(string content)
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, content);
+
+        var error = Assert.Throws<SchedException>(() => _pump.Run(RunWithTokenFile(file, [])));
+        File.Delete(file);
+
+        Assert.Contains("UTF-8", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_token_in_place_of_the_file_name_is_not_shown()
+    {
+        var token = V1.IssuedToken.NewSecret();
+
+        var error = Assert.Throws<SchedException>(() => _pump.Run(RunWithTokenFile(token, [])));
+
+        Assert.DoesNotContain(token, error.ToString(), StringComparison.Ordinal);
+    }
+
     private Task RunWithTokenFile(string file, List<string?> sent) => Run(
         static (_, _) => ValueTask.FromResult(JobResult.Success()),
         options => options with

@@ -1,5 +1,7 @@
+using System.Text.RegularExpressions;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Sched.V1;
 
 namespace Sched.Sdk.Internal;
 
@@ -8,12 +10,12 @@ namespace Sched.Sdk.Internal;
 /// without a restart. While a rotation leaves the file unreadable or empty, the previous token is used, but only
 /// for a minute, so that a file with the wrong permissions is reported.
 /// </summary>
-internal sealed class TokenSource(string? token, string? file, TimeProvider time)
+internal sealed partial class TokenSource(string? token, string? file, TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(1);
 
-    private string? _token = token;
+    private string? _token = token?.Trim();
     private long? _readAt;
     private long? _missingSince;
 
@@ -21,8 +23,14 @@ internal sealed class TokenSource(string? token, string? file, TimeProvider time
         ? invoker
         : invoker.Intercept(headers =>
         {
+            // The cluster then reports that the token is missing, rather than malformed.
+            if (Check(Read()) is not { Length: > 0 } current)
+            {
+                return headers;
+            }
+
             // Retries reuse the original headers, so do not modify them.
-            var all = new Metadata { { "authorization", $"Bearer {Read()}" } };
+            var all = new Metadata { { "authorization", $"Bearer {current}" } };
             foreach (var header in headers)
             {
                 all.Add(header);
@@ -50,14 +58,25 @@ internal sealed class TokenSource(string? token, string? file, TimeProvider time
         {
             if (!TryKeepPrevious())
             {
-                throw new RpcException(new Status(
-                    StatusCode.Unauthenticated, $"The token in '{file}' cannot be read: {e.Message}"));
+                throw Reject(TokenPattern().IsMatch(file)
+                    ? "The token file's name is a token. Pass a token as Token or SCHED_TOKEN instead."
+                    : $"The token in '{file}' cannot be read: {e.Message}");
             }
         }
 
         _readAt = time.GetTimestamp();
         return _token;
     }
+
+    // The HTTP stack would reject such a header with an error that does not name the cause.
+    private string? Check(string? text) => !text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? text : throw Reject(
+        $"The token{(file is null ? "" : $" in '{file}'")} has a line break or a character that is not ASCII. Use only "
+        + "the token, and save it as UTF-8.");
+
+    private static RpcException Reject(string message) => new(new Status(StatusCode.Unauthenticated, message));
+
+    [GeneratedRegex($"{IssuedToken.SecretPrefix}[A-Za-z0-9_-]{{40}}")]
+    private static partial Regex TokenPattern();
 
     // The first call since the file last had a token starts the grace period.
     private bool TryKeepPrevious() => _readAt is not null && !string.IsNullOrEmpty(_token)
