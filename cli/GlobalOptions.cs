@@ -16,8 +16,8 @@ internal sealed class GlobalOptions
 
     public Option<string[]> Endpoint { get; } = new("--endpoint", "-e")
     {
-        Description = "URL of a node. Can be repeated. "
-            + $"Default: SCHED_ENDPOINTS (comma-separated), then the stored login, then the local node (as root, or "
+        Description = "URLs of the nodes, separated by commas. Can be repeated. "
+            + $"Default: SCHED_ENDPOINTS, then the stored login, then the local node (as root, or "
             + $"in the node's container), then {DefaultEndpoint}.",
         HelpName = "http://HOST:PORT",
         Recursive = true,
@@ -51,6 +51,12 @@ internal sealed class GlobalOptions
     /// <summary>The options that select the cluster and namespace.</summary>
     public Option[] Cluster => [Endpoint, Namespace];
 
+    /// <summary>Splits arguments that may each be a list, like SCHED_ENDPOINTS.</summary>
+    public static string[] SplitEndpoints(string[] lists) =>
+        lists.SelectMany(ClientVariables.SplitEndpoints).ToArray() is { Length: > 0 } endpoints
+            ? endpoints
+            : throw new UsageException($"'{lists[0]}' has no URL. Use one such as {DefaultEndpoint}.");
+
     public void AddTo(Command root) => root.AddOptions(Endpoint, Socket, Namespace, Output);
 
     /// <summary>
@@ -65,7 +71,7 @@ internal sealed class GlobalOptions
 
         if (parsed.GetValue(Endpoint) is { Length: > 0 } named)
         {
-            return named;
+            return SplitEndpoints(named);
         }
 
         return new ClientVariables(environment.Variable).Endpoints?.ToArray();

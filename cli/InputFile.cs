@@ -4,19 +4,24 @@ using System.Text;
 namespace Sched.Cli;
 
 /// <summary>
-/// A file named by the user, or standard input for '-'. Text that is not valid UTF-8 is rejected, because replacing the
-/// invalid bytes would silently alter the submitted data.
+/// A file named by the user, or standard input for '-'. Text is UTF-8, or what its byte-order mark declares. Any other
+/// text is rejected, because replacing the invalid bytes would silently alter the submitted data.
 /// </summary>
 internal sealed class InputFile : IDisposable
 {
-    // Reads as Latin-1 (one character per byte), so that each line can be validated as UTF-8 separately.
-    private readonly StreamReader _lines;
+    // Marks the position of invalid bytes. Unicode reserves this noncharacter for a program's internal use.
+    private const char Invalid = '\uFDD0';
+
+    private static readonly Encoding MarkingUtf8 = Encoding.GetEncoding(
+        "utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback($"{Invalid}"));
+
+    private readonly StreamReader _reader;
     private readonly string _name;
     private int _line;
 
     private InputFile(Stream stream, string name)
     {
-        _lines = new StreamReader(stream, Encoding.Latin1, detectEncodingFromByteOrderMarks: false);
+        _reader = new StreamReader(stream, MarkingUtf8);
         _name = name;
     }
 
@@ -29,16 +34,8 @@ internal sealed class InputFile : IDisposable
     /// <summary>The whole file as text.</summary>
     public static string ReadText(CliEnvironment environment, string file, string option)
     {
-        var bytes = ReadBytes(environment, file, option);
-        var text = bytes.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? bytes.AsSpan(3) : bytes;
-        var error = ErrorIn(text);
-        if (error < 0)
-        {
-            return Encoding.UTF8.GetString(text);
-        }
-
-        var before = text[..error];
-        throw NoText(NameOf(file), before.Count((byte)'\n') + 1, before[(before.LastIndexOf((byte)'\n') + 1)..]);
+        using var input = new InputFile(new MemoryStream(ReadBytes(environment, file, option)), NameOf(file));
+        return input.Check(input._reader.ReadToEnd(), firstLine: 1);
     }
 
     /// <summary>Reads a secret from a file, without the trailing newline.</summary>
@@ -65,20 +62,10 @@ internal sealed class InputFile : IDisposable
     public static string NameOf(string file) => file == "-" ? "standard input" : file;
 
     /// <summary>The next line; null at the end.</summary>
-    public async ValueTask<string?> ReadLineAsync(CancellationToken stop)
-    {
-        if (await _lines.ReadLineAsync(stop) is not { } line)
-        {
-            return null;
-        }
+    public async ValueTask<string?> ReadLineAsync(CancellationToken stop) =>
+        await _reader.ReadLineAsync(stop) is { } line ? Check(line, ++_line) : null;
 
-        var bytes = Encoding.Latin1.GetBytes(line);
-        var text = _line++ == 0 && bytes.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? bytes.AsSpan(3) : bytes;
-        var error = ErrorIn(text);
-        return error < 0 ? Encoding.UTF8.GetString(text) : throw NoText(_name, _line, text[..error]);
-    }
-
-    public void Dispose() => _lines.Dispose();
+    public void Dispose() => _reader.Dispose();
 
     private static Stream OpenStream(CliEnvironment environment, string file, string option)
     {
@@ -92,24 +79,18 @@ internal sealed class InputFile : IDisposable
         }
     }
 
-    // Position of the first byte that is not valid UTF-8; -1 if all are valid.
-    private static int ErrorIn(ReadOnlySpan<byte> bytes)
+    // No text has a NUL character, but UTF-16 without a byte-order mark is full of them.
+    private string Check(string text, int firstLine)
     {
-        if (System.Text.Unicode.Utf8.IsValid(bytes))
+        var at = text.AsSpan().IndexOfAny(Invalid, '\0');
+        if (at < 0)
         {
-            return -1;
+            return text;
         }
 
-        var place = 0;
-        while (Rune.DecodeFromUtf8(bytes[place..], out _, out var length) == System.Buffers.OperationStatus.Done)
-        {
-            place += length;
-        }
-
-        return place;
+        var before = text.AsSpan(0, at);
+        throw new UsageException(
+            $"{_name}, line {firstLine + before.Count('\n')}, column {at - before.LastIndexOf('\n')}: this is not "
+            + "UTF-8 text. Save it as UTF-8.");
     }
-
-    private static UsageException NoText(string name, int line, ReadOnlySpan<byte> before) => new(
-        $"{name}, line {line}, column {Encoding.UTF8.GetCharCount(before) + 1}: this is not UTF-8 text. "
-        + "Save it as UTF-8.");
 }

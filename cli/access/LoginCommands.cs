@@ -24,7 +24,7 @@ internal static class LoginCommands
         login.AddOptions(authority.Options);
         login.SetAction(async (parsed, stop) =>
         {
-            var endpoints = parsed.GetValue(address)!;
+            var endpoints = GlobalOptions.SplitEndpoints(parsed.GetValue(address)!);
 
             // Verify the server's certificate before sending it the API token.
             using (var first = new CommandContext(parsed, globals, environment, new Login(endpoints, null, "default")))

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
 using Sched.Calendar;
 
@@ -38,6 +39,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
     public List<DateOnly> Read(string text)
     {
         var all = EventsOf(text);
+        ThrowIfFiltersCannotMatch(all);
         var byReason = all.ToLookup(FindReasonToIgnore);
         List<Event> events = [.. byReason[""]];
         EventNames = [.. byReason.OrderBy(static group => group.Key, StringComparer.Ordinal)
@@ -73,6 +75,19 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
                 .Select(static group => $" Ignored {group.Count()} {group.Key}."))
             + (early > 0 ? $" Ignored {NumberText.Count(early, "day")} before 1970." : "");
         return days.Count > 0 ? days : throw new UsageException($"it contains no days. {Summary}");
+    }
+
+    // Invalid bytes become U+FFFD, so a filter with the letter that they stand for would silently miss the event.
+    private void ThrowIfFiltersCannotMatch(List<Event> events)
+    {
+        if (IncludedTexts.Concat(ExcludedTexts).FirstOrDefault(static text => !Ascii.IsValid(text)) is { } filter
+            && events.Find(static each => each.Mentions("\uFFFD")) is { } unreadable)
+        {
+            throw Error(
+                unreadable.Line,
+                $"the event is not UTF-8 text, so '{filter}' may not match it. Save the file as UTF-8, or filter by "
+                + "ASCII letters.");
+        }
     }
 
     // Returns an empty string for an event to import.
@@ -142,8 +157,8 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
 
     private static IEnumerable<Property> PropertiesOf(string text)
     {
-        var line = 1;
-        foreach (var folded in LineBreak().Split(text.TrimStart('\uFEFF').Replace("\r", "", StringComparison.Ordinal)))
+        var (line, cr) = (1, text.TrimEnd().Contains('\n', StringComparison.Ordinal) ? "" : "\n");
+        foreach (var folded in LineBreak().Split(text.TrimStart('\uFEFF').Replace("\r", cr, StringComparison.Ordinal)))
         {
             if (!string.IsNullOrWhiteSpace(folded))
             {
@@ -174,7 +189,8 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
     {
         // Rules are expanded from 1970 on. Only a rule that repeats every year gives the same days from a later start.
         var first = DateOf(start);
-        rule = rule with { Value = Until().Replace(rule.Value, until => LocalDateOf(until, start)) };
+        var text = RRuleSpec.Normalize(rule.Value);
+        rule = rule with { Value = Until().Replace(text, until => LocalDateOf(until, start)) };
         return first >= FirstDay ? ExpandInYears(rule, first, firstYear, lastYear)
             : EveryYear().IsMatch(rule.Value) ? ExpandInYears(rule, InLeapYear(first), firstYear, lastYear)
             : YearlyWithinYear().IsMatch(rule.Value) ? ExpandYearByYear(rule, first)

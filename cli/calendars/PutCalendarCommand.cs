@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text;
 using Sched.Calendar;
 using Sched.Sdk;
 using Sched.V1;
@@ -187,7 +186,7 @@ internal sealed class PutCalendarCommand
         }
 
         // Invalid UTF-8 is tolerated, because lines may be folded within a character.
-        var text = Encoding.UTF8.GetString(InputFile.ReadBytes(environment, file, _ics.Name));
+        using var input = new StreamReader(new MemoryStream(InputFile.ReadBytes(environment, file, _ics.Name)));
         var year = environment.Time.GetUtcNow().Year;
         var reader = new IcsReader(year - 1, year + (context.Parsed.GetValue(_years) ?? YearsDefault))
         {
@@ -197,7 +196,7 @@ internal sealed class PutCalendarCommand
         List<DateOnly> days;
         try
         {
-            days = reader.Read(text);
+            days = reader.Read(input.ReadToEnd());
         }
         catch (UsageException error)
         {

@@ -40,7 +40,7 @@ internal sealed class CrontabReader(ImportOptions options)
 
     private ImportResult Read(string text)
     {
-        foreach (var (index, line) in text.Replace("\r\n", "\n", StringComparison.Ordinal).Split('\n').Index())
+        foreach (var (index, line) in text.Split('\n').Index())
         {
             if (_schedules.Count + _rejections.Count >= MaxEntries)
             {
@@ -49,7 +49,7 @@ internal sealed class CrontabReader(ImportOptions options)
 
             try
             {
-                ReadLine(line, index + 1);
+                ReadLine(line.TrimEnd('\r'), index + 1);
             }
             catch (RejectedEntryException rejected)
             {
@@ -96,6 +96,14 @@ internal sealed class CrontabReader(ImportOptions options)
 
     private void ReadLine(string line, int number)
     {
+        // Checked first, because a comment would otherwise hide all entries after it.
+        if (line.Contains('\r', StringComparison.Ordinal))
+        {
+            throw new RejectedEntryException(
+                "The line contains a carriage return (CR), which does not end a line for cron. Save the file with LF "
+                + "line ends.");
+        }
+
         var at = CrontabLine.SkipBlanks(line, 0);
         if (at == line.Length || line[at] == '#')
         {
@@ -177,7 +185,7 @@ internal sealed class CrontabReader(ImportOptions options)
         }
 
         var (command, input) = CrontabLine.Split(text);
-        var zone = ZoneOf(number);
+        var zone = ZoneOf(number, differences);
         (string Name, string Value)[] variables =
             [.. _variableOrder.Where(IsPassedOn).Select(name => (name, _variables[name]))];
         if (_variables.TryGetValue("RANDOM_DELAY", out var minutes))
@@ -244,9 +252,19 @@ internal sealed class CrontabReader(ImportOptions options)
             : CrontabPattern.Convert(fields, differences);
     }
 
-    private string ZoneOf(int number)
+    private string ZoneOf(int number, List<string> differences)
     {
         var zone = _variables.GetValueOrDefault("CRON_TZ", "");
+        if (zone.Length > 0 && zone != options.Zone && options.Daemon != CronDaemon.Cronie)
+        {
+            differences.Add(options.Daemon == CronDaemon.Debian
+                ? $"Debian's cron ignores CRON_TZ={zone}, and so does this schedule; to follow it, change time_zone"
+                : throw new UsageException(
+                    $"Line {number} has CRON_TZ={zone}, which not every cron obeys. Add --daemon cronie if yours does "
+                    + "(Red Hat, Fedora, SUSE), or --daemon debian if it does not (Debian, Ubuntu)."));
+            zone = "";
+        }
+
         if (zone.Length == 0)
         {
             return options.Zone ?? throw new UsageException(

@@ -30,9 +30,10 @@ internal static class ImportCommands
             "--host", "The crontab's host. Defaults to this machine for '-' and cron's own files.");
         var user = NewName(
             "--user", "The crontab's owner. Default: the spool file's name, or you. Required for root.");
+        var daemon = NewDaemon("Required if the crontab sets CRON_TZ.");
         var command = new Command("crontab", "(Preview) Converts a Vixie cron or cronie crontab.")
         {
-            file, system, host, user, zone, modern,
+            file, system, host, user, zone, daemon, modern,
         };
         command.SetAction(parsed => Run(
             environment,
@@ -42,6 +43,7 @@ internal static class ImportCommands
                     parsed.GetValue(user), environment.IsRoot) with
             {
                 Zone = KnownZone(parsed.GetValue(zone)),
+                Daemon = parsed.GetValue(daemon),
                 IsModern = parsed.GetValue(modern),
             },
             CrontabReader.Read));
@@ -122,7 +124,17 @@ internal static class ImportCommands
             throw new UsageException($"{file}: {error.Message}");
         }
 
-        ImportWriter.Write(import, environment.Out);
+        // An empty set would make 'apply --prune' delete all its schedules.
+        if (import.Schedules.Count > 0)
+        {
+            ImportWriter.Write(import, environment.Out);
+        }
+        else if (import.Rejections.Count == 0)
+        {
+            throw new UsageException(
+                $"{InputFile.NameOf(file)} has nothing to import. Check the file, or the command that writes it.");
+        }
+
         foreach (var rejection in import.Rejections.Concat(import.Warnings))
         {
             environment.Error.WriteLine($"{file}: {rejection}");
@@ -172,6 +184,14 @@ internal static class ImportCommands
         Description = "Time zone for entries that do not specify one.",
         HelpName = "ZONE",
     };
+
+    /// <param name="absence">A sentence on what happens without the option.</param>
+    public static Option<CronDaemon> NewDaemon(string absence) => CheckedOption.Choice(
+        "--daemon",
+        "cronie|debian",
+        $"The cron that runs the crontab: cronie obeys CRON_TZ, and that of Debian and Ubuntu ignores it. {absence}",
+        ("cronie", CronDaemon.Cronie),
+        ("debian", CronDaemon.Debian));
 
     private static Option<bool> NewModern() => new("--sched-defaults")
     {

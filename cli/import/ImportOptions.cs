@@ -19,6 +19,9 @@ internal sealed record ImportOptions
     /// <summary>The default time zone for entries; null without <c>--timezone</c>.</summary>
     public string? Zone { get; init; }
 
+    /// <summary>The cron that has run the crontab.</summary>
+    public CronDaemon Daemon { get; init; }
+
     /// <summary>Whether to use Sched's default policies instead of the source's.</summary>
     public bool IsModern { get; init; }
 

@@ -11,16 +11,17 @@ public sealed class ClientVariables(Func<string, string?> variable)
     public static ClientVariables OfProcess { get; } = new(Environment.GetEnvironmentVariable);
 
     public IReadOnlyList<string>? Endpoints =>
-        Read("SCHED_ENDPOINTS")?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            is { Length: > 0 } endpoints
-            ? endpoints
-            : null;
+        SplitEndpoints(Read("SCHED_ENDPOINTS") ?? "") is { Length: > 0 } endpoints ? endpoints : null;
 
     public string? Namespace => Read("SCHED_NAMESPACE");
 
     public string? Token => Read("SCHED_TOKEN");
 
     public string? TokenFile => Read("SCHED_TOKEN_FILE");
+
+    /// <summary>Splits a comma-separated list of endpoints.</summary>
+    public static string[] SplitEndpoints(string list) =>
+        list.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     private string? Read(string name) => variable(name) is { Length: > 0 } value ? value : null;
 }

@@ -41,9 +41,15 @@ internal sealed class CronCheck(CliEnvironment environment)
         try
         {
             var text = await crontab.ReadAsync();
-            var import = CrontabReader.Read(text, crontab.Options with { Zone = HostZone.Find(), IsModern = true });
-            var same = CrontabEntry.Of(import, text).FirstOrDefault(
-                entry => entry.Name == job.Schedule && entry.RunsAt(fireTime, job.Namespace));
+            var options = crontab.Options with { Zone = HostZone.Find(), IsModern = true };
+
+            // The schedule follows either meaning of CRON_TZ, depending on how it was imported.
+            CronDaemon[] daemons = text.Contains("CRON_TZ", StringComparison.Ordinal) && options.Zone is not null
+                ? [CronDaemon.Cronie, CronDaemon.Debian]
+                : [CronDaemon.Cronie];
+            var same = daemons
+                .SelectMany(daemon => CrontabEntry.Of(CrontabReader.Read(text, options with { Daemon = daemon }), text))
+                .FirstOrDefault(entry => entry.Name == job.Schedule && entry.RunsAt(fireTime, job.Namespace));
 
             // Run the job if the crontab changed after the fire time, because cron may have missed it. This happens,
             // for example, if 'cron restore' ran while this run was delayed.

@@ -11,9 +11,10 @@ internal static class CronMigrateCommand
     {
         var zone = ImportCommands.NewZone();
         zone.Description = "Time zone for lines that do not specify one. Default: this machine's time zone.";
+        var daemon = ImportCommands.NewDaemon("Default: this machine's cron.");
         var command = new Command("migrate", "(Preview) Converts crontab lines to schedules and comments them out.")
         {
-            zone,
+            zone, daemon,
         };
         var options = CronCommands.AddTo(command);
         command.SetAction(globals, environment, async (context, parsed, stop) =>
@@ -22,7 +23,8 @@ internal static class CronMigrateCommand
             var asks = options.Asks(context);
             await context.ResolveNamespaceAsync(stop);
             var plan = await MigrationPlan.MakeAsync(
-                context, crontab, ImportCommands.KnownZone(parsed.GetValue(zone) ?? HostZone.Find()), stop);
+                context, crontab, ImportCommands.KnownZone(parsed.GetValue(zone) ?? HostZone.Find()),
+                parsed.GetValue(daemon), stop);
             var lines = await ShowAsync(context, crontab, plan, stop);
             if (lines.Length + plan.Unfinished.Count == 0 || options.IsDryRun(context))
             {

@@ -23,7 +23,7 @@ internal sealed record MigrationPlan(
     private const string DifferencePrefix = "difference: ";
 
     public static async Task<MigrationPlan> MakeAsync(
-        CommandContext context, HostCrontab crontab, string? zone, CancellationToken stop)
+        CommandContext context, HostCrontab crontab, string? zone, CronDaemon daemon, CancellationToken stop)
     {
         var text = await crontab.ReadAsync();
         if (await crontab.WhyIgnoredAsync(text) is { } whyIgnored)
@@ -35,7 +35,13 @@ internal sealed record MigrationPlan(
 
         var moved = CrontabMarks.Find(text).Select(static line => line.Schedule).ToHashSet();
         var known = await context.CallAsync(client => FindAsync(client, moved, stop));
-        var import = WithFreeNames(CrontabReader.Read(text, crontab.Options with { Zone = zone }), moved, known);
+        if (daemon == CronDaemon.Unknown && text.Contains("CRON_TZ", StringComparison.Ordinal))
+        {
+            daemon = await HostDaemon.FindAsync(context.Environment);
+        }
+
+        var options = crontab.Options with { Zone = zone, Daemon = daemon };
+        var import = WithFreeNames(CrontabReader.Read(text, options), moved, known);
         var stays = VariablesOf(text).Concat(import.Rejections).ToList();
 
         // Prefer an existing schedule's definition, which may have been edited since its line was migrated.

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Sched.Cli.Import;
@@ -37,9 +36,7 @@ internal static partial class SystemCrontabs
     // Whether cron reads this file despite dots or other special characters in its name. Cronie (Red Hat and
     // derivatives) accepts any name except those of hidden and backup files.
     private static async Task<bool> MayHaveDotsAsync(CliEnvironment environment, string file) =>
-        !OldCopy().IsMatch(Path.GetFileName(file))
-        && Encoding.UTF8.GetString((await environment.RunProgram(["crontab", "-V"], default)).Out)
-            .StartsWith("cronie", StringComparison.Ordinal);
+        !OldCopy().IsMatch(Path.GetFileName(file)) && await HostDaemon.IsCronieAsync(environment);
 
     [GeneratedRegex("^[A-Za-z0-9_-]+$")]
     private static partial Regex Plain();

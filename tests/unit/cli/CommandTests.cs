@@ -39,6 +39,17 @@ public sealed class CommandTests
     }
 
     [Fact]
+    public async Task The_endpoint_option_takes_the_list_of_the_variable()
+    {
+        var terminal = new Terminal();
+        terminal.Cluster.Serve = Accept;
+
+        Assert.Equal(0, await terminal.RunAsync("job", "submit", "-t", "t", "-e", "http://one:1, http://two:2,"));
+        Assert.Equal(2, await terminal.RunAsync("job submit -t t --endpoint ,"));
+        Assert.Equal(["http://one:1"], terminal.Cluster.Endpoints);
+    }
+
+    [Fact]
     public async Task Root_uses_the_local_node_unless_an_endpoint_or_token_is_set()
     {
         var terminal = new Terminal { OwnNode = "/node/admin.sock" };

@@ -26,6 +26,9 @@ internal sealed class CronHost
 
     public string Crontab { get; set; } = "";
 
+    /// <summary>The name of the installed cron package.</summary>
+    public string Package { get; set; } = "cronie";
+
     /// <summary>Each run's command, start minute and initiator.</summary>
     public List<(string Command, int Minute, string By)> Runs { get; } = [];
 
@@ -123,6 +126,17 @@ internal sealed class CronHost
     private Task<ProcessResult> RunProgramAsync(IReadOnlyList<string> command, ReadOnlyMemory<byte> input) =>
         Task.FromResult(Count(() =>
         {
+            if (command[0] == "dpkg-query" || command[^1] == "-V")
+            {
+                var output = (command[0], Package) switch
+                {
+                    ("crontab", "cronie") => "cronie 1.7.2\n",
+                    ("dpkg-query", "cron") => "installed",
+                    _ => "",
+                };
+                return new ProcessResult(output.Length > 0 ? 0 : 1, Encoding.UTF8.GetBytes(output), []);
+            }
+
             Assert.Equal("crontab", command[0]);
             if (command[^1] == "-" && IsReadOnly)
             {

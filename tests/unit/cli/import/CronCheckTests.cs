@@ -81,10 +81,19 @@ public sealed class CronCheckTests
         Assert.Null(await WhyNotAsync(name, Three));
     }
 
+    [Fact]
+    public async Task A_line_with_CRON_TZ_is_left_to_cron()
+    {
+        _crontab = $"CRON_TZ=Asia/Tokyo\n{Line}";
+
+        Assert.NotNull(await WhyNotAsync(NameOf(_crontab), Three.AddHours(-9)));
+    }
+
     private static string NameOf(string crontab) => CrontabReader.Read(
         crontab, ImportCommands.NewCrontabOptions("-", isSystem: false, host: null, "anna", isRoot: false) with
         {
             Zone = "UTC",
+            Daemon = CronDaemon.Cronie,
         }).Schedules[0].Name;
 
     private static CliEnvironment Machine(Func<IReadOnlyList<string>, string> run) => new()

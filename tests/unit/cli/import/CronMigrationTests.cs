@@ -45,6 +45,21 @@ public sealed class CronMigrationTests
     }
 
     [Theory]
+    [InlineData("cronie", "", "Asia/Tokyo")]
+    [InlineData("cron", "", "Europe/Berlin")]
+    [InlineData("busybox", "--daemon debian", "Europe/Berlin")]
+    [InlineData("busybox", "", null)]
+    public async Task A_line_with_CRON_TZ_keeps_the_zone_in_which_this_machine_runs_it(
+        string package, string options, string? zone)
+    {
+        (_host.Package, _host.Crontab) = (package, "CRON_TZ=Asia/Tokyo\n0 7 * * * a\n");
+
+        await _host.RunAsync($"migrate --yes --timezone Europe/Berlin {options}", exitCode: zone is null ? 2 : 0);
+
+        Assert.Equal(zone, _host.Schedules.SingleOrDefault()?.Spec.Times.TimeZone);
+    }
+
+    [Theory]
     [InlineData("migrate", "migrate", false)]
     [InlineData("migrate", "migrate", true)]
     [InlineData("migrate", "restore", false)]

@@ -293,7 +293,8 @@ public sealed class ImportApplyTests
         .Select(static schedule => schedule.Spec.Name);
 
     private async Task ImportAsync(string crontab, string options = "--host web1 --user ops") => await ApplyAsync(
-        await RunAsync($"import crontab - --timezone Europe/Berlin {options}", crontab), "--prune --yes");
+        await RunAsync($"import crontab - --timezone Europe/Berlin --daemon cronie {options}", crontab),
+        "--prune --yes");
 
     private Task<string> ApplyAsync(string yaml, string options = "", int exitCode = 0) =>
         RunAsync($"apply --file - {options}", yaml, exitCode);

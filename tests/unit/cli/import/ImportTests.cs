@@ -29,8 +29,8 @@ public sealed class ImportTests
     {
         { "debian-system.crontab", $"{OfSystem} --timezone Europe/Berlin", 0, "2026-03-29T00:00", "2026-03-30T12:00" },
         { "web-server.crontab", $"{Own} --timezone America/New_York", 0, "2026-03-08T00:00", "2026-03-09T03:00" },
-        { "backups.crontab", Own, 1, "2026-10-25T00:00", "2026-10-27T00:00" },
-        { "office.crontab", Own, 1, "2018-11-02T00:00", "2018-11-06T00:00" },
+        { "backups.crontab", $"{Own} --daemon cronie", 1, "2026-10-25T00:00", "2026-10-27T00:00" },
+        { "office.crontab", $"{Own} --daemon cronie", 1, "2018-11-02T00:00", "2018-11-06T00:00" },
         { "cloud-agent.crontab", $"{OfSystem} --timezone UTC", 1, "2026-01-04T00:00", "2026-01-05T00:00" },
         {
             "legacy.crontab", $"{Own} --sched-defaults --timezone Europe/Paris", 1,
@@ -71,6 +71,37 @@ public sealed class ImportTests
         Assert.Equal(2, await terminal.RunAsync("import", kind, "-"));
         Golden.Check(terminal.Error, data);
         Assert.Single(terminal.Error.TrimEnd().Split('\n'));
+    }
+
+    [Theory]
+    [InlineData(Own, "", 2)]
+    [InlineData(Own, "# Nothing yet.\nMAILTO=ops\n", 2)]
+    [InlineData(Own, "ssh: Could not resolve hostname\n", 1)]
+    [InlineData(Own, "# nightly\r30 2 * * * backup\r0 9 * * * report\r", 1)]
+    [InlineData(Own, "30 2 * * * backup\r0 9 * * * report\r", 1)]
+    [InlineData("kubernetes", "", 2)]
+    [InlineData("kubernetes", "kind: List\nitems: []\n", 2)]
+    [InlineData("kubernetes", "kind: Deployment\n", 1)]
+    public async Task An_import_of_nothing_fails_and_writes_no_set(string options, string text, int exitCode)
+    {
+        var terminal = new Terminal { Input = text };
+
+        Assert.Equal((exitCode, ""), (await terminal.RunAsync($"import {options} - --timezone UTC"), terminal.Out));
+        Golden.Check(terminal.Error);
+    }
+
+    [Theory]
+    [InlineData("--timezone Europe/Berlin --daemon cronie", 0, "time_zone: Asia/Tokyo")]
+    [InlineData("--timezone Europe/Berlin --daemon debian", 0, "time_zone: Europe/Berlin")]
+    [InlineData("--timezone Asia/Tokyo", 0, "time_zone: Asia/Tokyo")]
+    [InlineData("--timezone Europe/Berlin", 2, "--daemon")]
+    [InlineData("--daemon debian", 2, "--timezone")]
+    public async Task CRON_TZ_applies_only_if_the_replaced_cron_obeys_it(string options, int exitCode, string expected)
+    {
+        var terminal = new Terminal { Input = "CRON_TZ=Asia/Tokyo\n0 7 * * * /opt/a\n" };
+
+        Assert.Equal(exitCode, await terminal.RunAsync($"import {Own} - {options}"));
+        Assert.Contains(expected, terminal.Out + terminal.Error, StringComparison.Ordinal);
     }
 
     [Fact]

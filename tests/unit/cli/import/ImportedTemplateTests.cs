@@ -49,7 +49,7 @@ public sealed class ImportedTemplateTests
     {
         var terminal = new Terminal { Input = CronJob($"{{spec: {{{field}{new string('x', padding)}, {Pod}}}}}") };
         Assert.Equal(ExitCodes.Rejected, await terminal.RunAsync("import kubernetes -"));
-        Assert.Contains("schedules: []", terminal.Out, StringComparison.Ordinal);
+        Assert.Empty(terminal.Out);
     }
 
     private static string CronJob(string template) =>
