@@ -30,6 +30,8 @@ internal sealed class DashboardSettingsStore(Replica node)
                 "settings.oidc.issuer_url", $"'{issuer.IssuerUrl}' is not a valid URL. Use https://HOST.")
         : issuer.ClientId.Length == 0
             ? ApiErrors.InvalidField("settings.oidc.client_id", "it is missing. Get it from the identity provider.")
+        : OidcClaims.DescribeIfEditable(issuer.Claim) is { } problem
+            ? ApiErrors.InvalidField("settings.oidc.claim", problem)
         : issuer.Rules.Select(static rule => rule.Value).Distinct().Count() < issuer.Rules.Count
             ? ApiErrors.InvalidField("settings.oidc.rules", "two rules have the same value.")
         : issuer.Rules.Count == 0

@@ -15,6 +15,9 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
     /// <summary>The name of a user who connects through the admin socket and therefore has no token.</summary>
     public const string AdminSocketUserName = "administrator";
 
+    // Leaves room for the suffix that tells two users with one name apart.
+    private const int MaxSharedNameChars = 80;
+
     private static readonly TimeSpan LoginLifetime = TimeSpan.FromHours(12);
     private static readonly TimeSpan LoginLinkLifetime = TimeSpan.FromMinutes(1);
 
@@ -50,14 +53,20 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
     public Task<V1.Token> CreateSsoLoginAsync(
         Caller caller, CreateLoginRequest request, IEnumerable<string> derivedFrom)
     {
-        // Job ownership is tied to the token name, so a user must not log in under the name of an application's API
-        // token.
-        var isTaken = request.Name == AdminSocketUserName || node.Host.Read(static engine => engine.Cluster.ApiTokens)
-            .Any(token => token.Name == request.Name && token.LoginParentTokenId is null);
+        // A user must not appear in the audit log under the name of an application's API token.
+        var namesakes = node.Host.Read(static engine => engine.Cluster.ApiTokens)
+            .Where(token => token.Name == request.Name).Select(TokenIndex.ToApiToken).ToList();
+        var isTaken = request.Name == AdminSocketUserName || namesakes.Exists(static token => !token.IsLogin);
         ApiErrors.ThrowIf(isTaken ? AuthErrors.UserNameUsedByToken(request.Name) : null);
-        var token = new V1.Token { Grants = { request.Grants }, DerivedFrom = { derivedFrom } };
+        var token =
+            new V1.Token { Subject = request.Subject, Grants = { request.Grants }, DerivedFrom = { derivedFrom } };
+
+        // The logins of one name evict each other, and are revoked together.
+        var name = namesakes.Exists(other => other.Subject.Length > 0 && other.Subject != request.Subject)
+            ? $"{ErrorFingerprinter.Truncate(request.Name, MaxSharedNameChars)}#{new Principal(token).OwnerId:x16}"
+            : request.Name;
         return CreateLoginAsync(
-            caller.DisplayName, request.Name, token, request.Hash.Memory, parentTokenId: 0, maxExpiry: null);
+            caller.DisplayName, name, token, request.Hash.Memory, parentTokenId: 0, maxExpiry: null);
     }
 
     /// <summary>Creates a login.</summary>

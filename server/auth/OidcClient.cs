@@ -8,7 +8,6 @@ using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 using Sched.Sdk;
-using Sched.V1;
 using OidcProvider = Sched.V1.OidcProvider;
 
 namespace Sched.Server.Auth;
@@ -25,17 +24,12 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
     /// <summary>The exception reason when the client secret is expired or invalid.</summary>
     public const string SecretRejectedReason = "CLIENT_SECRET";
 
-    private const string DefaultGroupsClaim = "groups";
+    private const string BasicAuthentication = "client_secret_basic";
+    private const string PostAuthentication = "client_secret_post";
 
-    // The claims that can supply the user name, in order of preference; "sub" is always present. "email" is used only
-    // if the provider has verified it, because a user could otherwise claim someone else's address.
-    private static readonly string[] UserNameClaims = ["preferred_username", "email", "sub"];
-
-    // Caches the provider's signing keys and refreshes them when they change.
-    private readonly ConfigurationManager<OpenIdConnectConfiguration> _discoveryCache = new(
-        $"{settings.IssuerUrl}/.well-known/openid-configuration",
-        new OpenIdConnectConfigurationRetriever(),
-        new HttpDocumentRetriever(http) { RequireHttps = !new Uri(settings.IssuerUrl).IsLoopback });
+    // Anyone can start a login, which must not send a request to the provider each time.
+    private readonly ConfigurationManager<OpenIdConnectConfiguration> _discoveryCache =
+        new(GetDiscoveryUrl(settings), new OpenIdConnectConfigurationRetriever(), CreateRetriever(settings, http));
 
     public OidcProvider ProviderSettings => settings;
 
@@ -63,67 +57,115 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
         }.CreateAuthenticationRequestUrl();
     }
 
-    /// <summary>Exchanges an authorization code for the user's name and roles.</summary>
+    /// <summary>Exchanges an authorization code for the user's identity and roles.</summary>
     /// <exception cref="SchedException">The provider did not confirm the login.</exception>
-    public async Task<(string Name, RoleBinding[] Grants)> RedeemCodeAsync(
-        string code, OidcFlowState state, CancellationToken token)
+    public async Task<OidcUser> RedeemCodeAsync(string code, OidcFlowState state, CancellationToken token)
     {
         var known = await _discoveryCache.GetConfigurationAsync(token);
-        var request = new OpenIdConnectMessage
+        var message = new OpenIdConnectMessage();
+        foreach (var method in ListAuthenticationMethods(known))
         {
-            GrantType = OpenIdConnectGrantTypes.AuthorizationCode,
-            Code = code,
-            RedirectUri = redirectUri,
-            ClientId = settings.ClientId,
-            Parameters = { ["code_verifier"] = state.PkceVerifier },
-        };
-        if (settings.ClientSecret.Length > 0)
-        {
-            request.ClientSecret = settings.ClientSecret;
+            message = await RequestTokensAsync(known.TokenEndpoint, method, code, state, token);
+            if (!IsClientRejected(message))
+            {
+                break;
+            }
         }
 
-        using var form = new FormUrlEncodedContent(request.Parameters!);
-        using var response = await http.PostAsync(new Uri(known.TokenEndpoint), form, token);
-        var text = await response.Content.ReadAsStringAsync(token);
-        var message = response.Content.Headers.ContentType?.MediaType == "application/json"
-            ? new OpenIdConnectMessage(text)
-            : new OpenIdConnectMessage { Error = $"{(int)response.StatusCode}" };
         if (message.IdToken is null)
         {
             var why = $"It returned: {message.ErrorDescription ?? message.Error ?? "no identity"}.";
-            throw message.Error == "invalid_client"
+            throw IsClientRejected(message)
                 ? new SchedException(ErrorCode.Unauthenticated, SecretRejectedReason, why)
                 : CreateLoginException(why);
         }
 
-        var claims = await ValidateIdTokenAsync(message.IdToken, state);
-        claims.AddRange(await FetchUserInfoClaimsAsync(known.UserInfoEndpoint, message.AccessToken, claims, token));
-        return MapClaimsToUser(claims);
+        var claims = OidcClaims.KeepVerified(await ValidateIdTokenAsync(message.IdToken, state, token));
+        claims.AddRange(OidcClaims.KeepVerified(
+            await FetchUserInfoClaimsAsync(known.UserInfoEndpoint, message.AccessToken, claims, token)));
+        return OidcClaims.MapToUser(settings, claims);
     }
 
     public static SchedException CreateLoginException(string reason) => new(ErrorCode.Unauthenticated, "", reason);
 
-    private async Task<List<Claim>> ValidateIdTokenAsync(string idToken, OidcFlowState state)
+    private static string GetDiscoveryUrl(OidcProvider settings) =>
+        $"{settings.IssuerUrl.TrimEnd('/')}/.well-known/openid-configuration";
+
+    private static HttpDocumentRetriever CreateRetriever(OidcProvider settings, HttpClient http) =>
+        new(http) { RequireHttps = !new Uri(settings.IssuerUrl).IsLoopback };
+
+    // Keycloak uses the second error for a wrong or expired secret.
+    private static bool IsClientRejected(OpenIdConnectMessage message) =>
+        message.Error is "invalid_client" or "unauthorized_client" or "HTTP 401";
+
+    // Basic is the default (RFC 6749, section 2.3.1). A provider can support both methods but allow each client only
+    // one, which discovery does not tell. A request whose client is rejected does not use up the code.
+    private string[] ListAuthenticationMethods(OpenIdConnectConfiguration known)
     {
+        string[] both = [BasicAuthentication, PostAuthentication];
+        string[] listed = [.. both.Intersect(known.TokenEndpointAuthMethodsSupported)];
+        return settings.ClientSecret.Length == 0 ? ["none"] : listed.Length > 0 ? listed : both;
+    }
+
+    private async Task<OpenIdConnectMessage> RequestTokensAsync(
+        string address, string method, string code, OidcFlowState state, CancellationToken token)
+    {
+        var form = new OpenIdConnectMessage
+        {
+            GrantType = OpenIdConnectGrantTypes.AuthorizationCode,
+            Code = code,
+            RedirectUri = redirectUri,
+            ClientId = method == BasicAuthentication ? null : settings.ClientId,
+            ClientSecret = method == PostAuthentication ? settings.ClientSecret : null,
+            Parameters = { ["code_verifier"] = state.PkceVerifier },
+        };
+        using var request = new HttpRequestMessage(HttpMethod.Post, address)
+        {
+            Content = new FormUrlEncodedContent(form.Parameters!),
+        };
+        if (method == BasicAuthentication)
+        {
+            var pair = $"{Uri.EscapeDataString(settings.ClientId)}:{Uri.EscapeDataString(settings.ClientSecret)}";
+            request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.ASCII.GetBytes(pair)));
+        }
+
+        using var response = await http.SendAsync(request, token);
+        return response.Content.Headers.ContentType?.MediaType == "application/json"
+            ? new OpenIdConnectMessage(await response.Content.ReadAsStringAsync(token))
+            : new OpenIdConnectMessage { Error = $"HTTP {(int)response.StatusCode}" };
+    }
+
+    private async Task<List<Claim>> ValidateIdTokenAsync(string idToken, OidcFlowState state, CancellationToken token)
+    {
+        // The cache refreshes only in the background, so it would lack a new signing key and trust a revoked one.
+        var current = await OpenIdConnectConfigurationRetriever.GetAsync(
+            GetDiscoveryUrl(settings), CreateRetriever(settings, http), token);
         var found = await new JsonWebTokenHandler().ValidateTokenAsync(idToken, new TokenValidationParameters
         {
-            ConfigurationManager = _discoveryCache,
+            ValidIssuer = current.Issuer,
+            IssuerSigningKeys = current.SigningKeys,
             ValidAudience = settings.ClientId,
         });
         var claims = found.ClaimsIdentity?.Claims.ToList() ?? [];
 
         // In a token with several audiences, "azp" names the requesting client.
-        return found.IsValid && GetClaimValue(claims, "nonce") == state.Nonce
-            && (GetClaimValue(claims, "azp") ?? settings.ClientId) == settings.ClientId
-                ? claims
-                : throw CreateLoginException("Its ID token is not valid for this login.");
+        var problem = !found.IsValid ? found.Exception.Message
+            : OidcClaims.Find(claims, "nonce") != state.Nonce ? "Its nonce is from another login."
+            : OidcClaims.Find(claims, "azp") is { } client && client != settings.ClientId
+                ? $"It was issued to the client '{client}', not '{settings.ClientId}'."
+            : string.IsNullOrEmpty(OidcClaims.Find(claims, "sub")) ? "It has no 'sub' claim."
+            : null;
+        return problem is null
+            ? claims
+            : throw CreateLoginException($"Its ID token is not valid for this login. {problem}");
     }
 
     /// <summary>Many providers return a user's groups only from the userinfo endpoint.</summary>
-    private async Task<IEnumerable<Claim>> FetchUserInfoClaimsAsync(
+    private async Task<Claim[]> FetchUserInfoClaimsAsync(
         string? address, string? accessToken, List<Claim> known, CancellationToken token)
     {
-        if (string.IsNullOrEmpty(address) || accessToken is null || known.Any(claim => claim.Type == GroupsClaimName))
+        if (string.IsNullOrEmpty(address) || accessToken is null
+            || OidcClaims.Find(known, OidcClaims.GetRoleClaim(settings)) is not null)
         {
             return [];
         }
@@ -144,30 +186,10 @@ internal sealed class OidcClient(OidcProvider settings, string redirectUri, Http
                    : (JsonElement[])[field.Value]
                select new Claim(field.Name, value.ToString()),
         ];
-        return GetClaimValue(userInfoClaims, "sub") == GetClaimValue(known, "sub")
+        return OidcClaims.Find(userInfoClaims, "sub") == OidcClaims.Find(known, "sub")
             ? userInfoClaims
             : throw CreateLoginException("Its userinfo response is for a different user.");
     }
-
-    private (string Name, RoleBinding[] Grants) MapClaimsToUser(List<Claim> claims)
-    {
-        var isEmailVerified = GetClaimValue(claims, "email_verified") is "true" or "True";
-        var name = UserNameClaims.Where(claim => claim != "email" || isEmailVerified)
-            .Select(claim => GetClaimValue(claims, claim))
-            .First(static name => name is { Length: > 0 })!;
-        var values =
-            claims.Where(claim => claim.Type == GroupsClaimName).Select(static claim => claim.Value).ToHashSet();
-        RoleBinding[] grants = [.. settings.Rules.Where(rule => values.Contains(rule.Value))
-            .SelectMany(static rule => rule.Grants)];
-        return grants.Length > 0 ? (name, grants) : throw CreateLoginException(
-            $"You are authenticated as {name}, but no login rule grants you access. Ask an administrator to run: "
-            + "schedctl dashboard settings --allow.");
-    }
-
-    private string GroupsClaimName => settings.Claim.Length == 0 ? DefaultGroupsClaim : settings.Claim;
-
-    private static string? GetClaimValue(IEnumerable<Claim> claims, string type) =>
-        claims.FirstOrDefault(claim => claim.Type == type)?.Value;
 }
 
 /// <summary>

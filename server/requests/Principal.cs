@@ -25,9 +25,9 @@ internal sealed class Principal(Token token)
 
     /// <summary>
     /// The owner ID stored with jobs that this principal submits; 0 if it has no name. It is derived from the token
-    /// name, so it survives token rotation.
+    /// name, so it survives token rotation, or from a single sign-on user's subject. No name has a parenthesis.
     /// </summary>
-    public long OwnerId { get; } = ComputeOwnerId(token.Name);
+    public long OwnerId { get; } = ComputeOwnerId(token.Subject.Length > 0 ? $"({token.Subject})" : token.Name);
 
     /// <summary>The namespaces in which the caller has roles. An empty string means all.</summary>
     public IEnumerable<string> Namespaces => _grants.Select(static grant => grant.Namespace).Distinct();

@@ -62,16 +62,36 @@ internal sealed partial class OidcLogin(
                 "Too many logins from your address have failed. Try again in a minute.");
         }
 
-        var (name, grants) =
+        var user =
             await TrackLoginFailureAsync(oidcClient.RedeemCodeAsync(code, state, context.RequestAborted), address);
-        using var client = authenticator.CreateAdminClient(context);
-        var provider = DashboardSettingsStore.HashOidcProvider(oidcClient.ProviderSettings);
-        var issued = await IssuedToken.CreateAsync(hash => new AccessService.AccessServiceClient(client.Invoker)
-            .CreateLoginAsync(
-                new() { Hash = hash, Name = name, Grants = { grants }, ProviderHash = provider },
-                cancellationToken: context.RequestAborted));
-        authenticator.SetLoginCookie(context, issued);
+        authenticator.SetLoginCookie(context, await CreateLoginAsync(context, oidcClient.ProviderSettings, user));
         LoginPage.Redirect(context, LoginPage.SanitizeReturnPath(state.ReturnUrl));
+    }
+
+    private async Task<IssuedToken> CreateLoginAsync(HttpContext context, OidcProvider provider, OidcUser user)
+    {
+        using var client = authenticator.CreateAdminClient(context);
+        try
+        {
+            return await SendAsync(user.Subject);
+        }
+        catch (SchedException e) when (e.Reason == ErrorReasons.UnknownField)
+        {
+            // During an upgrade, the leader may be of a version that identifies users only by name.
+            return await SendAsync(subject: "");
+        }
+
+        Task<IssuedToken> SendAsync(string subject) => IssuedToken.CreateAsync(
+            hash => new AccessService.AccessServiceClient(client.Invoker).CreateLoginAsync(
+                new()
+                {
+                    Hash = hash,
+                    Name = user.Name,
+                    Subject = subject,
+                    Grants = { user.Grants },
+                    ProviderHash = DashboardSettingsStore.HashOidcProvider(provider),
+                },
+                cancellationToken: context.RequestAborted));
     }
 
     private async Task<T> TrackLoginFailureAsync<T>(Task<T> loginTask, string address)
@@ -85,6 +105,7 @@ internal sealed partial class OidcLogin(
         catch (SchedException e)
         {
             failures.RecordFailure(address);
+            Log.LoginFailed(_logger, e.Message.ReplaceLineEndings(" "));
             if (e.Reason == OidcClient.SecretRejectedReason)
             {
                 alerts.RaiseOrResolve(
@@ -138,5 +159,8 @@ internal sealed partial class OidcLogin(
     {
         [LoggerMessage(1, LogLevel.Warning, "The request to identity provider {Address} failed.")]
         public static partial void Unreachable(ILogger logger, string address, Exception why);
+
+        [LoggerMessage(2, LogLevel.Warning, "The identity provider did not log a user in. {Why}")]
+        public static partial void LoginFailed(ILogger logger, string why);
     }
 }
