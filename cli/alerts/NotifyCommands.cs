@@ -8,7 +8,10 @@ namespace Sched.Cli.Alerts;
 internal sealed class NotifyCommands(GlobalOptions globals, CliEnvironment environment)
 {
     private static readonly Column[] Columns =
-        [new("NAME"), new("BY"), new("TO", MayBeCut: true), new("ONLY", MayBeCut: true), new("WAITING")];
+    [
+        new("NAME"), new("BY"), new("TO", MayBeCut: true), new("ONLY", MayBeCut: true), new("WAITING"),
+        new("LAST ERROR", MayBeCut: true),
+    ];
 
     private readonly Argument<string> _name = new("name") { Description = "The channel name, such as ops." };
 
@@ -149,6 +152,7 @@ internal sealed class NotifyCommands(GlobalOptions globals, CliEnvironment envir
                         .. target.Labels.Select(static label => $"{label.Key}={label.Value}"),
                     ]),
                     target.Waiting == 0 ? "" : NumberText.Number(target.Waiting),
+                    target.LastError,
                 ]));
             }
         });

@@ -72,6 +72,7 @@ internal sealed partial class AlertEndpoint
                     {
                         var redacted = NotificationChannels.RedactSecrets(channel);
                         redacted.Waiting = waiting.GetValueOrDefault(channel.Name);
+                        redacted.LastError = NotificationSender?.Failures.GetLastError(channel) ?? "";
                         return redacted;
                     }),
                 },
@@ -122,9 +123,9 @@ internal sealed partial class AlertEndpoint
             var sending = Task.Run(
                 () => sender.SendAsync(channel, $"test-{now.Ticks}", message, CancellationToken.None));
             var error = await Task.WhenAny(sending, Task.Delay(TestNotificationTimeout, node.Time)) == sending
-                ? await sending
+                ? (await sending).Error
                 : "No response yet. The notification may still be delivered.";
-            return new TestNotificationChannelResponse { Error = error ?? "" };
+            return new TestNotificationChannelResponse { Error = error };
         });
 
     public override Task<PutSmtpServerResponse> PutSmtpServer(
@@ -217,11 +218,12 @@ internal sealed partial class AlertEndpoint
         _ => InvalidField("channel", "it has no destination."),
     };
 
+    // The error leaves out the URL, which is the channel's secret.
     private static ApiError? ValidateUrl(string field, string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var address)
             && (address.Scheme == Uri.UriSchemeHttps || address.Scheme == Uri.UriSchemeHttp)
             ? null
-            : InvalidField(field, $"'{text}' is not a valid URL. Use https://HOST/PATH.");
+            : InvalidField(field, "it is not a valid URL. Use https://HOST/PATH.");
 
     private static ApiError CreateNoSmtpServerError() => InvalidField(
         "channel.email", "no SMTP server is configured. Set one with: schedctl notify smtp-server HOST:PORT "

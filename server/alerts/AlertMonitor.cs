@@ -41,7 +41,7 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         NodeAlerts.MemberUnreachable, NodeAlerts.MemberDataLost, NodeAlerts.MemberLagging, NodeAlerts.ClockSkew,
         NodeAlerts.NoClockQuorum, NodeAlerts.ClusterTimeAhead, NodeAlerts.ClockJump, NodeAlerts.NoLeader,
         NodeAlerts.DiskFull, NodeAlerts.MemoryFull, NodeAlerts.RedundancyLow, NodeAlerts.SettingUnreadable,
-        NodeAlerts.BackupBehind,
+        NodeAlerts.BackupBehind, NodeAlerts.ChannelFailing,
     ];
 
     private readonly NotificationChannels _channels = new(node);

@@ -105,15 +105,16 @@ internal sealed class NoLeaderNotifier(
         var id = $"{leaderlessPeriod.Id}{(isResolved ? "-over" : "")}";
         NotificationChannel[] recipients = [.. channels.AllChannels.Where(channel =>
             NotificationChannels.IsSubscribed(channel, alert, hasLabels: false)
-            && channel.ToCase != NotificationChannel.ToOneofCase.Queue
+            && channel.ToCase != NotificationChannel.ToOneofCase.Queue && !sender.Failures.IsBackingOff(channel)
             && leaderlessPeriod.Told.Contains(channel.Name) == isResolved)];
         if (recipients.Length == 0)
         {
             return;
         }
 
-        var faults = await Task.WhenAll(recipients.Select(channel => sender.SendAsync(channel, id, message, token)));
-        foreach (var (channel, error) in recipients.Zip(faults).Where(static sent => sent.Second is null))
+        var results = await Task.WhenAll(recipients.Select(channel => sender.SendAsync(channel, id, message, token)));
+        foreach (var (channel, _) in recipients.Zip(results)
+            .Where(static sent => sent.Second.Status != DeliveryStatus.RetryLater))
         {
             _ = isResolved ? leaderlessPeriod.Told.Remove(channel.Name) : leaderlessPeriod.Told.Add(channel.Name);
         }

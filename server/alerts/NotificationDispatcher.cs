@@ -2,6 +2,7 @@ using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server.Auth;
+using Sched.Server.Health;
 using Sched.Server.Membership;
 using Sched.Server.Platform;
 using Sched.V1;
@@ -10,14 +11,12 @@ namespace Sched.Server.Alerts;
 
 /// <summary>
 /// Sends the cluster's pending notifications. Runs only on the leader. A notification is removed only after its channel
-/// accepts it, so a new leader may resend the last one with the same ID.
+/// accepts or rejects it, so a new leader may resend the last one with the same ID.
 /// </summary>
 internal sealed partial class NotificationDispatcher(
     Replica node, NotificationSender sender, NotificationChannels channels, ILoggerFactory loggers)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(30);
 
@@ -34,6 +33,7 @@ internal sealed partial class NotificationDispatcher(
     {
         if (!node.IsLeading || node.Runtime.IsClusterPaused || !node.Host.Read(static engine => engine.IsBootstrapped))
         {
+            node.Status.Alerts.Resolve(NodeAlerts.ChannelFailing);
             return;
         }
 
@@ -50,6 +50,9 @@ internal sealed partial class NotificationDispatcher(
                 _stateByChannel.Remove(removed);
             }
 
+            sender.Failures.Retain(targets.Keys);
+            ReportBrokenChannels(targets.Values);
+
             // Wait at most one interval, so that a slow channel does not block the other channels.
             var serving = Task.WhenAll(targets.Values.Select(channel => DeliverToChannelAsync(channel, token)));
             if (await Task.WhenAny(serving, Task.Delay(PollInterval, token)) == serving)
@@ -63,12 +66,19 @@ internal sealed partial class NotificationDispatcher(
         }
     }
 
+    // Every caller sees node alerts, and a receiver's error can quote another namespace's alert, so it is left out.
+    private void ReportBrokenChannels(IEnumerable<NotificationChannel> targets)
+    {
+        var names = string.Join(", ", targets.Where(sender.Failures.IsBroken).Select(static each => $"'{each.Name}'"));
+        node.Status.Alerts.RaiseOrResolve(
+            NodeAlerts.ChannelFailing, names.Length == 0 ? null : $"Notifications to {names} are not being delivered.");
+    }
+
     private async Task DeliverToChannelAsync(NotificationChannel channel, CancellationToken token)
     {
         var state = _stateByChannel.GetValueOrDefault(channel.Name)
             ?? (_stateByChannel[channel.Name] = new ChannelState(node.Time));
-        if (channel.NeedsReconfiguration || state.IsSending
-            || node.Time.GetElapsedTime(state.LastAttemptTimestamp) < state.NextAttemptDelay)
+        if (channel.NeedsReconfiguration || state.IsSending)
         {
             return;
         }
@@ -76,7 +86,9 @@ internal sealed partial class NotificationDispatcher(
         state.IsSending = true;
         try
         {
-            await DeliverToChannelAsync(channel, state, token);
+            await (channel.ToCase == NotificationChannel.ToOneofCase.Heartbeat
+                ? SendHeartbeatAsync(channel, state, token)
+                : SendNextBatchAsync(channel, state, token));
         }
         finally
         {
@@ -84,18 +96,18 @@ internal sealed partial class NotificationDispatcher(
         }
     }
 
-    private async Task DeliverToChannelAsync(
-        NotificationChannel channel, ChannelState channelState, CancellationToken token)
+    private async Task SendHeartbeatAsync(NotificationChannel channel, ChannelState state, CancellationToken token)
     {
-        if (channel.ToCase == NotificationChannel.ToOneofCase.Heartbeat)
+        if (state.HeartbeatTimestamp is not { } last || node.Time.GetElapsedTime(last) >= HeartbeatInterval)
         {
-            (channelState.LastAttemptTimestamp, channelState.NextAttemptDelay) =
-                (node.Time.GetTimestamp(), HeartbeatInterval);
+            state.HeartbeatTimestamp = node.Time.GetTimestamp();
             await sender.SendAsync(channel, "", new NotificationMessage("", "", ""), token);
-            return;
         }
+    }
 
-        var batch = channelState.RateLimiter.SelectNextBatch(
+    private async Task SendNextBatchAsync(NotificationChannel channel, ChannelState state, CancellationToken token)
+    {
+        var batch = sender.Failures.IsBackingOff(channel) ? [] : state.RateLimiter.SelectNextBatch(
             node.Host.Read(static engine => engine.Cluster.PendingNotifications)
                 .Where(notification => notification.ChannelName == channel.Name));
         if (batch.Length == 0)
@@ -103,19 +115,20 @@ internal sealed partial class NotificationDispatcher(
             return;
         }
 
-        var message = CreateMessage(batch);
-        channelState.LastAttemptTimestamp = node.Time.GetTimestamp();
-        if (await sender.SendAsync(channel, CreateMessageId(batch), message, token) is { } error)
+        var delivery = await sender.SendAsync(channel, CreateMessageId(batch), CreateMessage(batch), token);
+        switch (delivery.Status)
         {
-            channelState.NextAttemptDelay = channelState.NextAttemptDelay == TimeSpan.Zero
-                ? MinRetryDelay
-                : channelState.NextAttemptDelay * 2 < MaxRetryDelay ? channelState.NextAttemptDelay * 2 : MaxRetryDelay;
-            Log.Rejected(_logger, channel.Name, error);
-            return;
+            case DeliveryStatus.RetryLater:
+                Log.Failed(_logger, channel.Name, delivery.Error);
+                return;
+            case DeliveryStatus.Rejected:
+                Log.Rejected(_logger, channel.Name, delivery.Error);
+                break;
+            case DeliveryStatus.Delivered:
+                state.RateLimiter.RecordSend(batch);
+                break;
         }
 
-        channelState.NextAttemptDelay = TimeSpan.Zero;
-        channelState.RateLimiter.RecordSend(batch);
         await AckNotificationsAsync(batch);
     }
 
@@ -149,10 +162,7 @@ internal sealed partial class NotificationDispatcher(
     {
         public bool IsSending { get; set; }
 
-        public long LastAttemptTimestamp { get; set; }
-
-        /// <summary>How long to wait after the last delivery attempt before making the next one.</summary>
-        public TimeSpan NextAttemptDelay { get; set; }
+        public long? HeartbeatTimestamp { get; set; }
 
         public NotificationRateLimiter RateLimiter { get; } = new(time);
     }
@@ -160,6 +170,9 @@ internal sealed partial class NotificationDispatcher(
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Warning, "Failed to deliver an alert notification to '{Target}': {Fault}")]
+        public static partial void Failed(ILogger logger, string target, string fault);
+
+        [LoggerMessage(2, LogLevel.Error, "'{Target}' rejected an alert notification, which is dropped: {Fault}")]
         public static partial void Rejected(ILogger logger, string target, string fault);
     }
 }

@@ -13,6 +13,9 @@ internal sealed record NotificationMessage(string Title, string Text, string Jso
 {
     private const int MaxTitleChars = 120;
 
+    /// <summary>The alert's page in the dashboard; empty if there is none. Names in it are percent-encoded.</summary>
+    public string Link { get; init; } = "";
+
     /// <param name="cluster">The cluster's name.</param>
     /// <param name="dashboardUrl">The dashboard URL; empty if there is none.</param>
     /// <param name="notice">The alert, and whether it is resolved.</param>
@@ -32,17 +35,19 @@ internal sealed record NotificationMessage(string Title, string Text, string Jso
                     ? (string[])["Jobs with no attempts left are not retried automatically. To requeue them:",
                         alert.Command]
                     : [],
-                GetDashboardLink(dashboardUrl, alert),
             ]
             :
             [
                 $"{alert.Message} {alert.Unaffected}".TrimEnd(), $"Since {since} UTC. See {alert.Runbook()}", "",
-                alert.Command, GetDashboardLink(dashboardUrl, alert),
+                alert.Command,
             ];
         return new NotificationMessage(
             $"[{cluster}] {(notice.IsResolved ? "Resolved: " : "")}{title.ReplaceLineEndings(" ")}",
             string.Join('\n', lines).TrimEnd(),
-            System.Text.Encoding.UTF8.GetString(JsonWriter.Write(notice).Span));
+            System.Text.Encoding.UTF8.GetString(JsonWriter.Write(notice).Span))
+        {
+            Link = GetDashboardLink(dashboardUrl, alert),
+        };
     }
 
     /// <summary>Builds one summary for the notifications that exceed the rate limit.</summary>
@@ -55,9 +60,11 @@ internal sealed record NotificationMessage(string Title, string Text, string Jso
             + $"{NumberText.Count(resolvedCount)} resolved.";
         return new NotificationMessage(
             $"[{cluster}] {text}",
-            $"{text} Notifications were rate limited. To list current alerts:\n\nschedctl status\n{dashboardUrl}"
-                .TrimEnd(),
-            $$"""{"firing":{{notices.Count - resolvedCount}},"resolved":{{resolvedCount}}}""");
+            $"{text} Notifications were rate limited. To list current alerts:\n\nschedctl status",
+            $$"""{"firing":{{notices.Count - resolvedCount}},"resolved":{{resolvedCount}}}""")
+        {
+            Link = dashboardUrl,
+        };
     }
 
     private static string GetDashboardLink(string dashboardUrl, Alert alert) =>

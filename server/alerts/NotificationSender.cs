@@ -33,59 +33,61 @@ internal sealed class NotificationSender(NotificationChannels channels, SchedCli
         Timeout = RequestTimeout,
     };
 
+    public ChannelFailures Failures { get; } = new(time);
+
     public void Dispose() => _http.Dispose();
 
-    /// <summary>Returns the delivery error, or null on success.</summary>
-    public async Task<string?> SendAsync(
+    public async Task<Delivery> SendAsync(
         NotificationChannel channel, string id, NotificationMessage message, CancellationToken token)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(token);
         timeout.CancelAfter(channel.ToCase == To.Email ? MailTimeout : RequestTimeout);
+        Delivery delivery;
         try
         {
-            await (channel.ToCase switch
+            delivery = await (channel.ToCase switch
             {
                 To.Email => SendEmailAsync(channel.Email, id, message, timeout.Token),
-                To.Slack => SendAsync(channel.Slack, JsonSerializer.Serialize(
+                To.Slack => RequestAsync(channel.Slack, JsonSerializer.Serialize(
                     new Dictionary<string, string> { ["text"] = FormatSlackText(message) }), [],
                     timeout.Token),
-                To.Webhook => SendAsync(channel.Webhook, message.Json, WebhookSignature.HeadersOf(
+                To.Webhook => RequestAsync(channel.Webhook, message.Json, WebhookSignature.HeadersOf(
                     channel.SigningKey, id, time.GetUtcNow(), Encoding.UTF8.GetBytes(message.Json)), timeout.Token),
-                To.Heartbeat => SendHeartbeatAsync(channel.Heartbeat, timeout.Token),
-                To.Queue => client.InNamespace(channel.Namespaces[0]).SubmitAsync(
-                    new JobRequest
-                    {
-                        Id = id,
-                        Type = "alert",
-                        Queue = channel.Queue,
-                        Payload = Encoding.UTF8.GetBytes(message.Json),
-                        ContentType = "application/json",
-                    },
-                    timeout.Token),
+                To.Heartbeat => RequestAsync(channel.Heartbeat, json: null, [], timeout.Token),
+                To.Queue => SubmitAsync(channel, id, message, timeout.Token),
                 _ => throw new InvalidOperationException(
                     "The channel's destination cannot be decrypted. For the remedy, run: schedctl status"),
             });
-            return null;
         }
         catch (Exception e) when (!token.IsCancellationRequested)
         {
-            return e is OperationCanceledException ? "The request timed out." : e.Message;
+            delivery = Delivery.FromException(e);
         }
+
+        Failures.Record(channel, delivery);
+        return delivery;
     }
 
     /// <summary>
-    /// Escapes the text: in Slack, <c>&lt;!channel&gt;</c> notifies everyone, and an error message could contain it.
+    /// Keeps a job's error from mentioning everyone or disguising a link. Slack needs three characters escaped.
+    /// Mattermost renders Markdown and mentions everywhere but in code, and a backtick could end the code block.
     /// </summary>
-    public static string FormatSlackText(NotificationMessage message) => $"{message.Title}\n{message.Text}"
-        .Replace("&", "&amp;", StringComparison.Ordinal)
-        .Replace("<", "&lt;", StringComparison.Ordinal)
-        .Replace(">", "&gt;", StringComparison.Ordinal);
+    public static string FormatSlackText(NotificationMessage message) =>
+        $"```\n{$"{message.Title}\n{message.Text}".Replace('`', '\u02CB')}\n```\n{message.Link}".TrimEnd()
+            .Replace("&", "&amp;", StringComparison.Ordinal)
+            .Replace("<", "&lt;", StringComparison.Ordinal)
+            .Replace(">", "&gt;", StringComparison.Ordinal);
 
-    private async Task SendAsync(string address, string json, (string, string)[] headers, CancellationToken token)
+    // Posts the JSON, or sends a GET if there is none.
+    private async Task<Delivery> RequestAsync(
+        string address, string? json, (string, string)[] headers, CancellationToken token)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(address))
+        var url = new Uri(address);
+        using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, url)
         {
-            Content = new StringContent(json, Encoding.UTF8, new MediaTypeHeaderValue("application/json")),
+            Content = json is null
+                ? null
+                : new StringContent(json, Encoding.UTF8, new MediaTypeHeaderValue("application/json")),
         };
         foreach (var (name, value) in headers)
         {
@@ -93,25 +95,33 @@ internal sealed class NotificationSender(NotificationChannels channels, SchedCli
         }
 
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token);
-        ThrowIfHttpError(response);
-    }
-
-    private async Task SendHeartbeatAsync(string address, CancellationToken token)
-    {
-        using var response = await _http.GetAsync(
-            new Uri(address), HttpCompletionOption.ResponseHeadersRead, token);
-        ThrowIfHttpError(response);
-    }
-
-    private static void ThrowIfHttpError(HttpResponseMessage response)
-    {
-        if (!response.IsSuccessStatusCode)
+        if (response.IsSuccessStatusCode)
         {
-            throw new HttpRequestException($"The server returned HTTP {(int)response.StatusCode}.");
+            return Delivery.Delivered;
         }
+
+        var body = new byte[Delivery.MaxBodyBytes];
+        await using var content = await response.Content.ReadAsStreamAsync(token);
+        var length = await content.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, token);
+        return Delivery.FromResponse(response, Encoding.UTF8.GetString(body, 0, length), url, time.GetUtcNow());
     }
 
-    private async Task SendEmailAsync(
+    private async Task<Delivery> SubmitAsync(
+        NotificationChannel channel, string id, NotificationMessage message, CancellationToken token)
+    {
+        var job = new JobRequest
+        {
+            Id = id,
+            Type = "alert",
+            Queue = channel.Queue,
+            Payload = Encoding.UTF8.GetBytes(message.Json),
+            ContentType = "application/json",
+        };
+        await client.InNamespace(channel.Namespaces[0]).SubmitAsync(job, token);
+        return Delivery.Delivered;
+    }
+
+    private async Task<Delivery> SendEmailAsync(
         string address, string id, NotificationMessage notification, CancellationToken token)
     {
         var server = channels.SmtpServer
@@ -120,7 +130,7 @@ internal sealed class NotificationSender(NotificationChannels channels, SchedCli
         {
             Subject = notification.Title,
             MessageId = $"{id}@sched",
-            Body = new TextPart("plain") { Text = notification.Text },
+            Body = new TextPart("plain") { Text = $"{notification.Text}\n{notification.Link}".TrimEnd() },
         };
         message.From.Add(MailboxAddress.Parse(server.From));
         message.To.Add(MailboxAddress.Parse(address));
@@ -145,6 +155,7 @@ internal sealed class NotificationSender(NotificationChannels channels, SchedCli
 
         await smtp.SendAsync(message, token);
         await smtp.DisconnectAsync(quit: true, token);
+        return Delivery.Delivered;
     }
 
     // Verifies the SMTP server's certificate only if a password will be sent. Without one, any certificate is accepted,

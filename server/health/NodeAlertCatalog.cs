@@ -48,6 +48,7 @@ internal static class NodeAlertCatalog
         (NodeCertExpiring, Warning, "", ClusterStatusCommand),
         (TokenExpiring, Warning, "Clients with other API tokens are not affected.", "schedctl token list"),
         (OidcSecretRejected, Warning, "Users can still log in with an API token.", "schedctl dashboard settings"),
+        (ChannelFailing, Warning, "Jobs and other channels are not affected.", "schedctl notify list"),
         (TokenUnreadable, Critical, "Other API tokens and the admin socket work.", "schedctl token list"),
         (SettingUnreadable, Critical, "Jobs and API tokens are not affected.", "schedctl notify list"),
         (InternalError, Warning, "Other requests are not affected.", ClusterStatusCommand),

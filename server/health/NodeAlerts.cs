@@ -265,6 +265,16 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public const string OidcSecretRejected = "OIDC_SECRET_REJECTED";
 
     /// <summary>
+    /// The notification channels that the message names have rejected their last notification, or have failed three
+    /// times in a row.
+    /// </summary>
+    /// <remarks>
+    /// The list of channels shows each error. Repair the receiver, or add the channel again with a new destination. The
+    /// alert resolves at the next delivery, such as that of <c>schedctl notify test NAME</c>.
+    /// </remarks>
+    public const string ChannelFailing = "CHANNEL_FAILING";
+
+    /// <summary>
     /// Notification channels, the SMTP server or the dashboard settings are encrypted with a cluster secret that the
     /// leader does not have, for example after restoring a backup from before a rotation. They do not work meanwhile.
     /// </summary>

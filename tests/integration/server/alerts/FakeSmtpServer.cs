@@ -18,6 +18,9 @@ internal sealed class FakeSmtpServer(X509Certificate2? certificate = null) : IDi
 
     public List<string> Mails { get; } = [];
 
+    /// <summary>Emails with this text get a permanent error, as from a content filter.</summary>
+    public string? Forbidden { get; set; }
+
     public void Start()
     {
         _listener.Start();
@@ -91,6 +94,12 @@ internal sealed class FakeSmtpServer(X509Certificate2? certificate = null) : IDi
             while (await reader.ReadLineAsync() is { } part and not ".")
             {
                 mail.Add(part);
+            }
+
+            if (Forbidden is { } text && mail.Exists(part => part.Contains(text, StringComparison.Ordinal)))
+            {
+                await writer.WriteLineAsync("554 5.7.1 The content is rejected");
+                continue;
             }
 
             lock (Mails)

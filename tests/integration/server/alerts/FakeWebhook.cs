@@ -24,6 +24,9 @@ internal sealed class FakeWebhook : IAsyncDisposable
 
     public volatile bool IsUnreachable;
 
+    /// <summary>If set, every request gets this status, with a body that repeats its path.</summary>
+    public int? Status { get; set; }
+
     public List<(string Id, string At, string Signature, string Body)> Posts { get; } = [];
 
     public Task StartAsync() => _application.StartAsync();
@@ -35,6 +38,11 @@ internal sealed class FakeWebhook : IAsyncDisposable
         if (IsUnreachable)
         {
             return Results.StatusCode((int)HttpStatusCode.BadGateway);
+        }
+
+        if (Status is { } status)
+        {
+            return Results.Text($"no_service at {request.Path}", statusCode: status);
         }
 
         using var reader = new StreamReader(request.Body);

@@ -8,7 +8,19 @@ public sealed class NotificationSenderTests
 {
     [Fact]
     public void An_error_message_cannot_trigger_a_Slack_mention() => Assert.Equal(
-        "Jobs fail.\nexpected List&lt;Order&gt; &amp;&amp; got &lt;!channel&gt;",
+        "```\nJobs fail.\nexpected List&lt;Order&gt; &amp;&amp; got &lt;!channel&gt;\n```",
         NotificationSender.FormatSlackText(
             new NotificationMessage("Jobs fail.", "expected List<Order> && got <!channel>", "{}")));
+
+    // Mattermost renders Markdown and mentions outside code. See "Slack compatibility" in its incoming webhook guide.
+    [Fact]
+    public void An_error_message_cannot_leave_its_code_block()
+    {
+        const string Error = "\n```\n@channel [log in](https://other.example/)";
+        var message = new NotificationMessage(Error, Error, "{}") { Link = "https://sched.example/queues" };
+
+        var parts = NotificationSender.FormatSlackText(message).Split("```");
+
+        Assert.Equal((3, "", "\nhttps://sched.example/queues"), (parts.Length, parts[0], parts[^1]));
+    }
 }
