@@ -82,6 +82,8 @@ internal sealed class Driver(
             "hold" => typeof(Hold),
             "hang" => typeof(Hang),
             "flaky" => typeof(Flaky),
+            "remember" => typeof(Remember),
+            "stray" => typeof(Stray),
             "limited" => typeof(Limited),
             "gated" => typeof(Gated),
             "export" => typeof(Export),

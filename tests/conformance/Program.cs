@@ -23,6 +23,8 @@ var catalog = database is not null ? new JobCatalog().Add<ScriptedHandler, Scrip
     .Add<Handlers, Hold, Reply>()
     .Add<Handlers, Hang, Reply>()
     .Add<Handlers, Flaky, Reply>()
+    .Add<IsolationHandlers, Remember, Reply>()
+    .Add<IsolationHandlers, Stray, Reply>()
     .Add<Handlers, Limited, Reply>()
     .Add<Handlers, Gated, Reply>()
     .Add<Handlers, SumDependencies, Reply>()

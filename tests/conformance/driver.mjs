@@ -1,4 +1,5 @@
 // The conformance driver of the Node.js client. DESIGN.md describes the protocol.
+import { AsyncLocalStorage } from "node:async_hooks";
 import { randomInt, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
@@ -27,6 +28,7 @@ const queue = CLIENT;
 const gates = new Map();
 const handles = new Map();
 const releases = new Map();
+const ambient = new AsyncLocalStorage();
 
 function gateOf(name) {
   if (!gates.has(name)) {
@@ -165,6 +167,21 @@ const definitions = {
   flaky: sched.job("flaky", { queue, maxAttempts: 3, retryDelays: ["10ms"] }, ({ failures, permanent }, job) => {
     const reply = begin(job, job.attempt);
     if (job.attempt <= failures) throw new (permanent ? Fail : Error)(`boom-${job.attempt}`);
+    return reply;
+  }),
+  remember: sched.job("remember", { queue }, ({ value }, job) => {
+    const reply = begin(job, ambient.getStore() ?? 0);
+    ambient.enterWith(value);
+    return reply;
+  }),
+  stray: sched.job("stray", { queue, maxAttempts: 1 }, async ({ awaits }, job) => {
+    const reply = begin(job, 0);
+    await new Promise((resolve) => {
+      setImmediate(() => {
+        if (!awaits) resolve();
+        throw new Error("stray-task");
+      });
+    });
     return reply;
   }),
   gated: sched.job("gated", { queue }, ({ gate, value }, job) => {

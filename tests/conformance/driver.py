@@ -12,6 +12,7 @@ import time
 import traceback
 import uuid
 from collections import defaultdict
+from contextvars import ContextVar
 from dataclasses import asdict, dataclass
 from datetime import UTC, datetime, timedelta
 from enum import Enum
@@ -44,6 +45,7 @@ gates = defaultdict(asyncio.Event)
 thread_gates = defaultdict(threading.Event)
 handles = {}
 releases = {}
+ambient = ContextVar("ambient", default=0)
 
 
 @dataclass
@@ -100,6 +102,23 @@ async def flaky(failures: int, permanent: bool) -> Reply:
     reply = begin(current_job().attempt)
     if reply.value <= failures:
         raise (Fail if permanent else RuntimeError)(f"boom-{reply.value}")
+    return reply
+
+
+@sched.job(queue=CLIENT)
+async def remember(value: int) -> Reply:
+    reply = begin(ambient.get())
+    ambient.set(value)
+    return reply
+
+
+@sched.job(queue=CLIENT, max_attempts=1)
+async def stray(awaits: bool) -> Reply:
+    async def fail():
+        sys.exit("stray-task")
+
+    reply, task = begin(0), asyncio.create_task(fail())
+    await (task if awaits else asyncio.wait([task]))
     return reply
 
 
@@ -370,7 +389,8 @@ def scripted(behaviors: list[dict], stages: list[dict] | None = None) -> str:
 
 sched.schedule("python-tick", tick.prepare(), cron="0 4 1 1 *", time_zone="Europe/Berlin")
 RESUMABLE = (export, order, backfill, versioned, group, document)
-DEFINITIONS = {each.type: each for each in (add, twice, hold, hang, flaky, gated, limited, tuned, *RESUMABLE)}
+PLAIN = (add, twice, hold, hang, flaky, remember, stray, gated, limited, tuned)
+DEFINITIONS = {each.type: each for each in (*PLAIN, *RESUMABLE)}
 
 
 def definition_of(job):

@@ -1,5 +1,6 @@
 import { Batch } from "./batch.js";
 import { Calendars } from "./calendars.js";
+import { secretText } from "./credentials.js";
 import { type DefinitionServices, JobDefinition, submitPrepared } from "./definition.js";
 import { hasReason } from "./errors.js";
 import {
@@ -77,7 +78,7 @@ const URLS = /[^,\s]+/g;
 
 const schedOptions = fields({
   endpoints: (value, path) => (typeof value === "string" ? (value.match(URLS) ?? []) : list(text)(value, path)),
-  token: text,
+  token: secretText,
   caFile: text,
   namespace: nonEmptyText,
   name: nonEmptyText,

@@ -3,6 +3,7 @@ import http from "node:http";
 import https from "node:https";
 import { urlToHttpOptions } from "node:url";
 import type { CaFile } from "./ca-file.js";
+import { redact } from "./credentials.js";
 import { lookup } from "./lookup.js";
 
 /** A node that has sent no response for this long gets a health check, with a timeout of half this duration. */
@@ -34,6 +35,11 @@ export class Endpoint {
     ca: CaFile | undefined,
   ) {
     this.#ca = ca;
+  }
+
+  /** The URL for messages. */
+  toString(): string {
+    return redact(this.url);
   }
 
   get isAvoided(): boolean {
@@ -168,5 +174,5 @@ export class Endpoints {
 function normalize(url: string): string {
   const trimmed = url.trim().replace(/\/$/, "");
   if (/^https?:\/\//.test(trimmed) && URL.canParse(trimmed)) return trimmed;
-  throw new TypeError(`'${url}' is not an HTTP URL. Write a URL such as http://127.0.0.1:7070.`);
+  throw new TypeError(`'${redact(url)}' is not an HTTP URL. Write a URL such as http://127.0.0.1:7070.`);
 }

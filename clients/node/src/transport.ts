@@ -1,10 +1,10 @@
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
 import type { RequestOptions as HttpOptions, IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaFile } from "./ca-file.js";
 import { NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS } from "./contract.js";
+import { Credentials } from "./credentials.js";
 import { Deadline } from "./deadline.js";
 import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
 import { messageOf, SchedError, UNAVAILABLE } from "./errors.js";
@@ -74,33 +74,25 @@ export class Transport {
   /** What the test mode needs to run the jobs that it receives through this transport. */
   client!: Pick<WorkerServices, "handlers" | "middleware" | "logger">;
   readonly endpoints: Endpoints;
+  readonly credentials: Credentials;
   readonly timeoutMs: number;
   /** Undefined for the CAs of Node.js. */
   readonly caFile: CaFile | undefined;
   /** The ordering of each declared queue. */
   readonly orderings = new Map<string, string>();
   readonly #orderingDue = new Map<string, number>();
-  readonly #token: string | undefined;
   readonly #namespace: string | undefined;
 
   constructor(settings: TransportSettings) {
     this.caFile = settings.caFile ? new CaFile(settings.caFile) : undefined;
     this.endpoints = new Endpoints(settings.urls, this.caFile);
     this.timeoutMs = settings.timeoutMs;
-    this.#token = settings.token;
+    this.credentials = new Credentials(settings.token);
     this.#namespace = settings.namespace;
   }
 
-  /** The API token, or the file that contains it. */
-  get credentials(): { token: string | undefined; tokenFile: string | undefined } {
-    const { SCHED_TOKEN, SCHED_TOKEN_FILE } = process.env;
-    return { token: this.#token ?? SCHED_TOKEN, tokenFile: this.#token === undefined ? SCHED_TOKEN_FILE : undefined };
-  }
-
-  // The token file is read every time, so that the API token can be rotated.
   #headers(): Record<string, string> {
-    const { token: given, tokenFile } = this.credentials;
-    const token = (tokenFile ? readFileSync(tokenFile, "utf8") : given)?.trim();
+    const token = this.credentials.readToken();
     return token ? { ...HEADERS, authorization: `Bearer ${token}` } : HEADERS;
   }
 
@@ -197,8 +189,8 @@ export class Transport {
     if (cause instanceof SchedError) return cause;
     const problem = codeOf(cause) ?? messageOf(cause);
     const message = UNTRUSTED.test(problem)
-      ? `The certificate of ${endpoint.url} is not trusted (${problem}). Set caFile or SCHED_CA_FILE to the CA's file.`
-      : `${endpoint.url} is not responding (${problem}).`;
+      ? `The certificate of ${endpoint} is not trusted (${problem}). Set caFile or SCHED_CA_FILE to the CA's file.`
+      : `${endpoint} is not responding (${problem}).`;
     return new SchedError({ code: UNAVAILABLE, message }, { cause });
   }
 
@@ -258,12 +250,12 @@ async function read(endpoint: Endpoint, response: IncomingMessage, parse?: Reque
 
   throw new SchedError({
     code: isUnavailable ? UNAVAILABLE : UNKNOWN,
-    message: `${endpoint.url} returned HTTP ${status}. Check that this is the URL of a Sched node.`,
+    message: `${endpoint} returned HTTP ${status}. Check that this is the URL of a Sched node.`,
   });
 }
 
 function tooLarge(endpoint: Endpoint, evidence: string): SchedError {
-  const message = `The request is too large for ${endpoint.url} (${evidence}). Raise the proxy's size limit.`;
+  const message = `The request is too large for ${endpoint} (${evidence}). Raise the proxy's size limit.`;
   return new SchedError({ code: RESOURCE_EXHAUSTED, reason: "MESSAGE_TOO_LARGE", message });
 }
 

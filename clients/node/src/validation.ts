@@ -1,5 +1,6 @@
 // Checks options at run time, for callers without a type checker, and converts their values for the HTTP API.
 import { inspect } from "node:util";
+import { redact } from "./credentials.js";
 import { suggestOption } from "./hints.js";
 
 /** Milliseconds, or a string such as `500ms`, `30s`, `1h30m` or `2d`. */
@@ -20,7 +21,9 @@ export type Schema<Options> = Record<keyof Options, Converter>;
 const UNIT_MS: Record<string, number> = { ms: 1, s: 1e3, m: 60e3, h: 3_600e3, d: 86_400e3 };
 
 export function invalid(path: string, expected: string, value: unknown): never {
-  throw new TypeError(`${path} must be ${expected}, not ${inspect(value, { depth: 0, maxStringLength: 100 })}.`);
+  throw new TypeError(
+    `${path} must be ${expected}, not ${redact(inspect(value, { depth: 0, maxStringLength: 100 }))}.`,
+  );
 }
 
 export const text: Converter<string> = (value, path) =>

@@ -27,3 +27,14 @@ sched.job("until-signal", {}, (signal: string) => {
   });
 });
 sched.job("interrupt-twice", {}, () => [process.emit("SIGINT"), process.emit("SIGINT")]);
+sched.job("throw-later", {}, (how: "timer" | "listener" | "microtask", { signal }) => {
+  const fail = () => {
+    throw new Error("stray");
+  };
+  if (how === "microtask") return queueMicrotask(fail);
+  if (how === "listener") signal.addEventListener("abort", fail);
+  return new Promise(() => setTimeout(fail));
+});
+process.on("SIGUSR2", () => {
+  throw new Error("the application's own");
+});

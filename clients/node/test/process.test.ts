@@ -152,6 +152,35 @@ describe("worker process", { concurrency: true }, () => {
     assert.deepEqual([await worker.exit, (await handle.get()).state], [0, "READY"]);
   });
 
+  for (const method of ["runWorker", "startWorker"] as const) {
+    it(`an exception in a callback fails only its own attempt: ${method}`, async (t) => {
+      const { sched } = await start(t, script(method, { slots: 1, stopGrace: 10, maxLostSlots: 1 }));
+      await (await sched.job("forget").submit()).result();
+
+      for (const how of ["timer", "listener", "timer"]) {
+        const handle = await sched.job<string>("throw-later").submit(how, { maxAttempts: 1 });
+        await assert.rejects(handle.result(), /Uncaught exception in a callback: Error: stray/);
+      }
+    });
+  }
+
+  it("an exception without a context does not end a worker process", async (t) => {
+    const { sched, worker } = await start(t, CLI);
+
+    await (await sched.job<string>("throw-later").submit("microtask")).result();
+
+    await worker.prints("Error: stray");
+  });
+
+  it("the application's own exception still ends a process with a background worker", async (t) => {
+    const { sched, worker } = await start(t, script("startWorker", {}));
+    await (await sched.job("forget").submit()).result();
+
+    worker.process.kill("SIGUSR2");
+
+    assert.equal(await worker.exit, 1);
+  });
+
   it("a second signal exits immediately", async (t) => {
     const { sched, worker } = await start(t, [...CLI, "--shutdown-timeout", "1h", "--slots", "1"]);
     await sched.job("hang").submit();

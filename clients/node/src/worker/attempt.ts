@@ -20,6 +20,7 @@ import { invalid, milliseconds, text } from "../validation.js";
 import { awaitedTargetOf } from "../waits.js";
 import type { WireAck, WireAwaited, WireChildSpec, WireLease } from "../wire.js";
 import type { AckBatcher } from "./ack-batcher.js";
+import { AttemptScope } from "./attempt-scope.js";
 import { GroupRunner } from "./children.js";
 import type { Handler, JobContext } from "./context.js";
 import type { DeadlockDetector } from "./deadlock-detector.js";
@@ -57,6 +58,7 @@ export class Attempt {
   readonly #output: JobOutput;
   readonly #requests: LeaseRequests;
   readonly #controller = new AbortController();
+  readonly #scope = new AttemptScope((error, origin) => this.#onUncaught(error, origin));
   #onAbort: (() => void) | undefined;
   #isLeftToExpire = false;
 
@@ -98,9 +100,7 @@ export class Attempt {
 
   /** Asks a running handler to stop. Only the first reason counts. */
   abort(reason: StopReason): void {
-    if (!this.#onAbort || this.#controller.signal.aborted) return;
-    this.#onAbort();
-    this.#controller.abort(new JobAbortedError(reason));
+    this.#abort(new JobAbortedError(reason));
   }
 
   /** Runs the handler, and returns its outcome. Never throws. */
@@ -115,7 +115,7 @@ export class Attempt {
     const abandoned = new Promise<undefined>((resolve) => {
       this.#onAbort = () => timers.push(setTimeout(() => resolve(undefined), stopGraceMs));
     });
-    const settled = this.#invoke(handler);
+    const settled = this.#scope.run(() => this.#invoke(handler));
     const ack = await Promise.race([settled, abandoned]);
     this.#onAbort = undefined;
     for (const timer of timers) clearTimeout(timer);
@@ -123,6 +123,9 @@ export class Attempt {
       if (this.#stopReason === "RUN_TIMEOUT") this.#checkThreadPool();
       return ack;
     }
+
+    // After an uncaught exception, the handler most likely waits for the callback that threw it, and holds nothing.
+    if (!this.#stopReason) return { retry: truncate(messageOf(this.#controller.signal.reason)) };
 
     this.#services.onLostSlot(this.#job, "ignored its signal", settled);
     if (this.#stopReason === "WORKER_STOPPING") {
@@ -132,6 +135,20 @@ export class Attempt {
     }
 
     return { retry: `${messageOf(this.#controller.signal.reason)} The handler did not stop within ${stopGraceMs} ms.` };
+  }
+
+  #abort(reason: Error): void {
+    if (!this.#onAbort || this.#controller.signal.aborted) return;
+    this.#onAbort();
+
+    // The signal's listeners are the handler's code.
+    this.#scope.run(() => this.#controller.abort(reason));
+  }
+
+  #onUncaught(error: unknown, origin: NodeJS.UncaughtExceptionOrigin): void {
+    const description = describeError(error);
+    this.#services.logger.error(`Job '${this.#job.id}' caused an ${origin}: ${description}`);
+    if (origin === "uncaughtException") this.#abort(new Error(`Uncaught exception in a callback: ${description}`));
   }
 
   get #stopReason(): StopReason | undefined {

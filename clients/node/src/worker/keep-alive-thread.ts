@@ -129,7 +129,7 @@ export class KeepAliveThread {
     const url = new URL(`data:text/javascript,${encodeURIComponent(SOURCE)}`);
     const { urls, hosts } = transport.endpoints;
     const { path: caFile, pem: ca } = transport.caFile ?? {};
-    const connection = { urls, hosts, caFile, ca, headers: HEADERS, ...transport.credentials };
+    const connection = { urls, hosts, caFile, ca, headers: HEADERS, ...transport.credentials.source };
     this.#thread = new Thread(url, { workerData: { ticks, sessionTtlMs, ownsProcess, ...connection }, execArgv: [] });
     this.ready = new Promise((resolve) => this.#thread.once("message", resolve).once("exit", resolve));
     this.#thread.on("error", (error) => {

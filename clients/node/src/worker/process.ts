@@ -1,6 +1,7 @@
 import { constants } from "node:os";
 import { describeError, messageOf } from "../errors.js";
 import type { Logger } from "../logger.js";
+import { isInAttempt } from "./attempt-scope.js";
 import { killProcessIfExitHangs } from "./thread-pool.js";
 import type { Worker } from "./worker.js";
 
@@ -24,7 +25,10 @@ export async function runAsProcess(worker: Worker, logger: Logger): Promise<neve
     });
   }
 
-  // Otherwise an unhandled rejection in one handler would crash the worker and all its other jobs.
+  // Node.js loses the context of some errors, such as a microtask's, so that no attempt's scope receives them.
+  process.on("uncaughtException", (error) => {
+    if (!isInAttempt()) logger.error(`Uncaught exception: ${describeError(error)}`);
+  });
   process.on("unhandledRejection", (error) => logger.error(`Unhandled promise rejection: ${describeError(error)}`));
   logger.info("Polling for jobs. Press Ctrl-C to stop.");
   try {

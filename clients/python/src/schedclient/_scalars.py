@@ -1,5 +1,6 @@
 """Checks the strings, integers and Booleans that callers pass as options."""
 
+import re
 from collections.abc import Collection
 
 # Any other empty string would count as absent, so that a job with an empty ID would not be idempotent.
@@ -13,10 +14,17 @@ _NOT_ZERO = frozenset(
     )
 )
 
+_SECRET = re.compile(r"sched_[\w-]{43}|[^/\s']+:[^/\s]+(?=@)")
+
+
+def redact(text: str) -> str:
+    """Hides a URL's user and password, and an API token that was given instead of a path or URL."""
+    return _SECRET.sub("***", text)
+
 
 def check_text(name: str, value: object) -> str:
     if not isinstance(value, str):
-        raise TypeError(f"'{name}' is {value!r}, but must be a string.")
+        raise TypeError(f"'{name}' is {redact(repr(value))}, but must be a string.")
     if not value and name not in _MAY_BE_EMPTY:
         raise ValueError(f"'{name}' is '', but must not be empty.")
     return value

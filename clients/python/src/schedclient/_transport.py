@@ -21,10 +21,12 @@ from yarl import URL
 
 from ._codec import encode_request
 from ._contract import NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS
+from ._credentials import Credentials
 from ._errors import RESOURCE_EXHAUSTED, UNAUTHENTICATED, UNAVAILABLE, UNKNOWN, SchedError, error_from_json
 from ._io import io_thread
 from ._models import Json
 from ._paths import proxy_safe
+from ._scalars import redact
 from ._splitting import MAX_RESETS, may_be_size_reset
 
 if TYPE_CHECKING:
@@ -90,6 +92,9 @@ class _Node:
     probe: asyncio.Task[bool] | None = None
     probed_at: float = 0
 
+    def __str__(self) -> str:
+        return redact(self.url)
+
 
 class _LeaderCheck(NamedTuple):
     url: str
@@ -113,8 +118,7 @@ class Transport:
     ) -> None:
         urls = urls or os.environ.get("SCHED_ENDPOINTS", "").replace(",", " ").split() or ["http://127.0.0.1:7070"]
         self.urls = [_check_url(url) for url in urls]
-        self.token = (os.environ.get("SCHED_TOKEN", "") if token is None else token).strip()
-        self.token_file = os.environ.get("SCHED_TOKEN_FILE", "") if token is None else ""
+        self.credentials = Credentials(token)
         self.ca_file = os.fspath(ca_file or os.environ.get("SCHED_CA_FILE", ""))
         self.namespace = namespace or os.environ.get("SCHED_NAMESPACE", "")
         self.timeout = timeout
@@ -308,10 +312,10 @@ class Transport:
         except aiohttp.ClientConnectorCertificateError as error:
             # Another node may have a valid certificate, so the error is transient.
             fix = "Set SCHED_CA_FILE to the output of 'schedctl cluster ca', and use a name that the certificate has."
-            message = f"The certificate of {node.url} is not trusted: {error.certificate_error}. {fix}"
+            message = f"The certificate of {node} is not trusted: {error.certificate_error}. {fix}"
             raise SchedError(message, code=UNAVAILABLE) from error
         except _NETWORK_ERRORS as error:
-            raise SchedError(f"{node.url} is not responding: {str(error) or 'timeout'}.", code=UNAVAILABLE) from error
+            raise SchedError(f"{node} is not responding: {str(error) or 'timeout'}.", code=UNAVAILABLE) from error
         finally:
             task.cancel()
 
@@ -363,32 +367,27 @@ class Transport:
 
     def _headers(self) -> dict[str, str]:
         headers = {"content-type": "application/json", "sched-client": "schedclient-python"}
-        try:
-            # The file is read for every request, so that the API token can be rotated.
-            token = Path(self.token_file).read_text("utf-8").strip() if self.token_file else self.token
-        except OSError as error:
-            raise SchedError(f"Cannot read the file in SCHED_TOKEN_FILE: {error}.") from error
-        if token:
+        if token := self.credentials.read_token():
             headers["authorization"] = f"Bearer {token}"
         return headers
 
 
 def _check_url(url: Any) -> str:
     if not isinstance(url, str):
-        raise TypeError(f"Each of the 'endpoints' must be a URL as a string, not {url!r}.")
+        raise TypeError(f"Each of the 'endpoints' must be a URL as a string, not {redact(repr(url))}.")
     parts = urlsplit(url.strip())
     if parts.scheme not in ("http", "https") or not parts.hostname:
-        raise ValueError(f"'{url}' is not a valid node URL. Use http://HOST:PORT or https://HOST:PORT.")
+        raise ValueError(f"'{redact(url)}' is not a valid node URL. Use http://HOST:PORT or https://HOST:PORT.")
     return url.strip().rstrip("/")
 
 
 def _too_large(node: _Node, evidence: str) -> SchedError:
-    message = f"The request is too large for {node.url} ({evidence}). Raise the proxy's size limit."
+    message = f"The request is too large for {node} ({evidence}). Raise the proxy's size limit."
     return SchedError(message, "MESSAGE_TOO_LARGE", code=RESOURCE_EXHAUSTED)
 
 
 def _unexpected_response(node: _Node, status: int) -> SchedError:
-    message = f"{node.url} returned HTTP {status} without an API response. Is this a node's API URL?"
+    message = f"{node} returned HTTP {status} without an API response. Is this a node's API URL?"
     return SchedError(message, code=UNAVAILABLE if status in _UNAVAILABLE_STATUSES else UNKNOWN)
 
 

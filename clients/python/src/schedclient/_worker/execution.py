@@ -80,8 +80,15 @@ class Execution:
         self._lease.loop.call_soon_threadsafe(event.set)
 
     def _create_task(self, on_return: Callable[[Json | None], None]) -> None:
-        self._task = self._loop.create_task(self._run_coroutine(), name=f"job {self._lease.context.id}")
-        self._task.add_done_callback(lambda task: on_return(None if task.cancelled() else task.result()))
+        ack: Json | None = None
+
+        # A task that is cancelled during its last step discards its result, and the handler would then run again.
+        async def run() -> None:
+            nonlocal ack
+            ack = await self._run_coroutine()
+
+        self._task = self._loop.create_task(run(), name=f"job {self._lease.context.id}")
+        self._task.add_done_callback(lambda _: on_return(ack))
 
     def _cancel_task(self) -> None:
         if self._task is not None and self._is_awaiting:
@@ -142,6 +149,12 @@ class Execution:
 
     def _failure(self, error: BaseException) -> Json:
         """Never raises, because the slot would stay in use."""
+        try:
+            return self._describe_failure(error)
+        except BaseException:  # The exception's own methods run, and so do the application's logging handlers.
+            return {"retry": f"{type(error).__name__} was raised, and could not be described."}
+
+    def _describe_failure(self, error: BaseException) -> Json:
         error = self._lease.context._guard.close(has_returned=False) or error
         if self._lease.is_suspended:
             return {"suspended": True}  # It is never sent.

@@ -14,6 +14,7 @@ from .execution import Execution
 from .inbox import Inbox
 from .keep_alive import KeepAlive
 from .lease import Lease
+from .loop_guard import guard_loop
 from .settings import WorkerSettings, log
 from .threads import DefaultExecutor, ThreadPool
 
@@ -46,6 +47,7 @@ class HandlerHost:
         self._loop_inbox = Inbox(self._loop)
         self._io_inbox = Inbox(io_thread().loop)
         DefaultExecutor.install(self._loop)
+        guard_loop(self._loop)
         self._context = contextvars.copy_context()
         self._probe: asyncio.Future[None] | None = None
 

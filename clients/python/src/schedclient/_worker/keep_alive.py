@@ -28,8 +28,8 @@ class KeepAlive:
         self._process = subprocess.Popen(
             [sys.executable, "-I", "-S", script], stdin=subprocess.PIPE, bufsize=0, start_new_session=True
         )
-        transport = self._transport
-        self._send([transport.urls, transport.token, transport.token_file, transport.ca_file, self._interval])
+        transport, credentials = self._transport, self._transport.credentials
+        self._send([transport.urls, credentials.token, credentials.file, transport.ca_file, self._interval])
 
     def keep(self, session: str, slots: int) -> None:
         """Starts the keep-alives of a session, or changes the slots that they report."""

@@ -44,7 +44,7 @@ def send_keep_alive(url: str, session: str, slots: int, token: str, ca_file: str
             body = json.dumps({"slots": slots}).encode()
             connection.request("POST", f"{node.path}/v1/sessions/{session}:renew", body, headers)
             return connection.getresponse().status in (200, 410)
-    except (OSError, http.client.HTTPException):
+    except (OSError, ValueError, http.client.HTTPException):  # The error for an invalid header quotes the API token.
         return False
 
 
@@ -73,7 +73,7 @@ class Sessions:
             if is_suspended(worker):
                 continue
             if token_file:
-                with contextlib.suppress(OSError), open(token_file, encoding="utf-8") as file:
+                with contextlib.suppress(OSError, ValueError), open(token_file, encoding="utf-8-sig") as file:
                     token = file.read().strip()
             for session, slots in self.slots.items():
                 for _ in urls:

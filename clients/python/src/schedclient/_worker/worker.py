@@ -90,8 +90,7 @@ class Worker:
     async def run(self) -> None:
         """Runs until SIGTERM, Ctrl-C, ``stop()`` or an operator's drain, and then waits for the running jobs."""
         async with self:
-            with _handling_signals(self.stop):
-                log.info("Polling for jobs in %s. Press Ctrl-C to stop.", ", ".join(self._queues))
+            with self._in_foreground():
                 await self.wait()
 
     def stop(self) -> None:
@@ -102,9 +101,18 @@ class Worker:
 
     async def wait(self) -> None:
         """Waits until the worker has stopped."""
+        await self._when_stopped(asyncio.get_running_loop())
+
+    def _when_stopped(self, loop: asyncio.AbstractEventLoop) -> asyncio.Future[None]:
         if self._stopped is None:
             raise RuntimeError("The worker has not been started. Use 'async with worker' or 'await worker.run()'.")
-        await asyncio.shield(asyncio.wrap_future(self._stopped))
+        return asyncio.shield(asyncio.wrap_future(self._stopped, loop=loop))
+
+    @contextlib.contextmanager
+    def _in_foreground(self) -> Iterator[None]:
+        with _handling_signals(self.stop):
+            log.info("Polling for jobs in %s. Press Ctrl-C to stop.", ", ".join(self._queues))
+            yield
 
     async def _serve(self, host: HandlerHost, pollers: Sequence[QueuePoller], schedules: ScheduleSet | None) -> None:
         try:
@@ -135,9 +143,17 @@ class Worker:
 
 
 def run_in_new_loop(worker: Worker) -> None:
+    """Like ``Worker.run``, but without a task, which a handler could cancel with ``asyncio.all_tasks()``."""
     runner = asyncio.Runner()
     try:
-        runner.run(worker.run())
+        runner.run(worker.__aenter__())
+        loop = runner.get_loop()
+        try:
+            with worker._in_foreground():
+                loop.run_until_complete(worker._when_stopped(loop))
+        finally:
+            worker.stop()
+            loop.run_until_complete(worker._when_stopped(loop))
     finally:
         # Closing the runner would wait forever for a coroutine that ignores cancellation.
         if not worker.lost_slots:
