@@ -32,9 +32,9 @@ internal sealed class KubernetesApi : IDisposable
     {
         try
         {
-            return new KubernetesJob(await SendAsync(HttpMethod.Get, $"{Jobs(space)}/{name}", null, token));
+            return ToJob(await SendAsync(HttpMethod.Get, $"{Jobs(space)}/{name}", null, token));
         }
-        catch (KubernetesApiException error) when (error.Status == HttpStatusCode.NotFound)
+        catch (KubernetesApiException error) when (error.HasStatusObject && error.Status == HttpStatusCode.NotFound)
         {
             return null;
         }
@@ -42,13 +42,13 @@ internal sealed class KubernetesApi : IDisposable
 
     /// <summary>Creates a Job. A misspelled field is an error, and an existing Job is a conflict.</summary>
     public async Task<KubernetesJob> CreateJobAsync(string space, JsonObject job, CancellationToken token) =>
-        new(await SendAsync(HttpMethod.Post, $"{Jobs(space)}?fieldValidation=Strict", job, token));
+        ToJob(await SendAsync(HttpMethod.Post, $"{Jobs(space)}?fieldValidation=Strict", job, token));
 
     /// <summary>Applies a merge patch. It is a conflict if the Job has changed since it was read.</summary>
     public async Task<KubernetesJob> PatchJobAsync(KubernetesJob job, JsonObject patch, CancellationToken token)
     {
         (patch["metadata"] ??= new JsonObject())["resourceVersion"] = job.ResourceVersion;
-        return new(await SendAsync(HttpMethod.Patch, $"{Jobs(job.Namespace)}/{job.Name}", patch, token));
+        return ToJob(await SendAsync(HttpMethod.Patch, $"{Jobs(job.Namespace)}/{job.Name}", patch, token));
     }
 
     /// <summary>
@@ -92,6 +92,10 @@ internal sealed class KubernetesApi : IDisposable
 
     private static string Pods(string space) => $"api/v1/namespaces/{space}/pods";
 
+    private static KubernetesJob ToJob(JsonNode json) => json["metadata"] is JsonObject
+        ? new KubernetesJob(json)
+        : throw new KubernetesApiException(null, "the response is not a Job");
+
     private async Task<JsonNode> SendAsync(HttpMethod method, string path, JsonObject? body, CancellationToken token)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(token);
@@ -103,7 +107,7 @@ internal sealed class KubernetesApi : IDisposable
                 method, path, body,
                 async stream => response = await JsonNode.ParseAsync(stream, cancellationToken: timeout.Token),
                 timeout.Token);
-            return response!;
+            return response as JsonObject ?? throw new KubernetesApiException(null, "the response is not an object");
         }
         catch (OperationCanceledException) when (!token.IsCancellationRequested)
         {
@@ -126,7 +130,7 @@ internal sealed class KubernetesApi : IDisposable
             if (!response.IsSuccessStatusCode)
             {
                 var content = await response.Content.ReadAsStringAsync(token);
-                throw new KubernetesApiException(response.StatusCode, MessageOf(response.StatusCode, content));
+                throw ErrorOf(response.StatusCode, content);
             }
 
             await read(await response.Content.ReadAsStreamAsync(token));
@@ -139,16 +143,18 @@ internal sealed class KubernetesApi : IDisposable
     }
 
     // A proxy in front of the API server may respond with something other than a Status object.
-    private static string MessageOf(HttpStatusCode code, string content)
+    private static KubernetesApiException ErrorOf(HttpStatusCode code, string content)
     {
         var status = $"HTTP {(int)code}";
         try
         {
-            return JsonNode.Parse(content) is JsonObject json ? $"{json["message"]} ({status})" : status;
+            return JsonNode.Parse(content) is JsonObject json
+                ? new(code, $"{json["message"]} ({status})") { HasStatusObject = $"{json["kind"]}" == "Status" }
+                : new(code, status);
         }
         catch (JsonException)
         {
-            return status;
+            return new(code, status);
         }
     }
 }
@@ -159,6 +165,12 @@ internal sealed class KubernetesApi : IDisposable
 internal sealed class KubernetesApiException(HttpStatusCode? status, string message) : Exception(message)
 {
     public HttpStatusCode? Status => status;
+
+    /// <summary>Whether the response is the API server's own, and not that of a proxy.</summary>
+    public bool HasStatusObject { get; init; }
+
+    /// <summary>Whether the worker was not let in, which an API server also reports while it starts.</summary>
+    public bool IsAccessDenied => status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
 
     /// <summary>Whether the API server is unreachable or overloaded.</summary>
     public bool IsOutage => status is null or HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError;

@@ -16,6 +16,9 @@ internal sealed class KubernetesAttempt(
     /// <summary>How long a deletion may take: a pod's default grace period of 30 s, and some requests.</summary>
     public static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(40);
 
+    // How long other failures count as an outage, before they show that the worker lacks a permission.
+    private static readonly TimeSpan DenialGrace = TimeSpan.FromSeconds(15);
+
     // A reported Job stays this long, because the ack may be lost and the next lease must then find the Job.
     private const int ReportedTtlSeconds = 3_600;
 
@@ -28,9 +31,13 @@ internal sealed class KubernetesAttempt(
 
     // Whether a request to create the Job has failed in a way that may still let it take effect.
     private bool _isCreateInDoubt;
+    private bool _hasSeenJob;
     private string? _lastOutage;
+    private long? _deniedSinceTimestamp;
 
     private string Title => $"Kubernetes Job {template.Namespace}/{_name}";
+
+    private bool IsStopped => lease.StopReason != StopReason.None;
 
     /// <summary>Runs the Job to its end. If the worker stops or loses the lease, the Job is left running.</summary>
     public async Task<JobResult> RunAsync(CancellationToken cancelled)
@@ -50,7 +57,8 @@ internal sealed class KubernetesAttempt(
             catch (OperationCanceledException)
             {
                 return JobResult.Retry(
-                    $"{Title} may still be running: it was not deleted within {TimeText.Show(DeleteTimeout)}. "
+                    $"{Title} may still be running: it was not deleted within {TimeText.Show(DeleteTimeout)}"
+                    + $"{(_lastOutage is null ? "" : $" ({_lastOutage})")}. "
                     + $"Delete it with: kubectl delete job --namespace {template.Namespace} {_name}");
             }
         }
@@ -62,18 +70,20 @@ internal sealed class KubernetesAttempt(
     {
         while (true)
         {
+            var isReading = true;
             try
             {
                 var job = await api.FindJobAsync(template.Namespace, _name, token);
+                (isReading, _hasSeenJob) = (false, job is not null);
                 _isCreateInDoubt &= job is null;
                 if ((CheckOwner(job) ?? await step(job, token)) is { } result)
                 {
                     return result;
                 }
 
-                _lastOutage = null;
+                (_lastOutage, _deniedSinceTimestamp) = (null, null);
             }
-            catch (KubernetesApiException error) when (error.IsOutage)
+            catch (KubernetesApiException error) when (IsOutage(error, isReading))
             {
                 ReportOutage(error.Message);
             }
@@ -91,6 +101,21 @@ internal sealed class KubernetesAttempt(
 
             await Task.Delay(pollInterval, time, token);
         }
+    }
+
+    // An attempt that gave up on an existing Job would leave its pods running, and could lose their success.
+    private bool IsOutage(KubernetesApiException error, bool isReading)
+    {
+        var jobMayExist = _hasSeenJob || _followedUid is not null || _isCreateInDoubt;
+        if (error.IsOutage || (jobMayExist && (isReading || (error.IsAccessDenied && IsStopped))))
+        {
+            _deniedSinceTimestamp = null;
+            return true;
+        }
+
+        // An earlier lease may have left a Job that this one has not been able to read or adopt.
+        return (isReading || (jobMayExist && error.IsAccessDenied))
+            && time.GetElapsedTime(_deniedSinceTimestamp ??= time.GetTimestamp()) < DenialGrace;
     }
 
     private JobResult? CheckOwner(KubernetesJob? job) => job switch

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using k8s;
@@ -19,9 +20,18 @@ internal sealed class KubernetesHttpHandler(KubernetesClientConfiguration config
     protected override async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        if (Kubernetes.CreateCredentials(configuration) is { } credentials)
+        try
         {
-            await credentials.ProcessHttpRequestAsync(request, cancellationToken);
+            if (Kubernetes.CreateCredentials(configuration) is { } credentials)
+            {
+                await credentials.ProcessHttpRequestAsync(request, cancellationToken);
+            }
+        }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+        {
+            // Credential plugins and token files fail with exceptions of many types.
+            throw new KubernetesApiException(
+                HttpStatusCode.Unauthorized, $"the credentials are unavailable: {error.Message.Split('\n')[0]}");
         }
 
         if (configuration.TlsServerName is { Length: > 0 } name)

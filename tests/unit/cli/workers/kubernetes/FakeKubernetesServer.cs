@@ -123,7 +123,7 @@ internal sealed class FakeKubernetesServer : HttpMessageHandler
     {
         if (!Jobs.TryGetValue(name, out var job))
         {
-            return (HttpStatusCode.NotFound, "{}");
+            return (HttpStatusCode.NotFound, """{"kind": "Status", "reason": "NotFound"}""");
         }
 
         if (body is not null)

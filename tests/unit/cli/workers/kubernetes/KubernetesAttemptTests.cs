@@ -257,6 +257,65 @@ public sealed class KubernetesAttemptTests : IDisposable
         Assert.Single(_server.Writes, "create");
     }
 
+    // An API server that is starting returns 401 or 403 (kubernetes/kubernetes, issues 65785 and 121635). The other
+    // responses are a proxy's.
+    [Theory]
+    [InlineData(HttpStatusCode.Unauthorized)]
+    [InlineData(HttpStatusCode.Forbidden)]
+    [InlineData(HttpStatusCode.NotFound)]
+    [InlineData(HttpStatusCode.BadRequest)]
+    [InlineData(HttpStatusCode.Found)]
+    [InlineData(HttpStatusCode.OK)]
+    public async Task Any_failure_to_read_an_existing_Job_is_an_outage(HttpStatusCode status)
+    {
+        var result = await RunAsync(1, "pods", () =>
+        {
+            Finish("Complete");
+            FailFor(TimeSpan.FromMinutes(5), "get", status);
+        });
+        Assert.Equal(JobResultKind.Success, result.Kind);
+    }
+
+    [Theory]
+    [InlineData("get", 10, JobResultKind.Success)]
+    [InlineData("patch", 10, JobResultKind.Success)]
+    [InlineData("get", 60, JobResultKind.Retry)]
+    [InlineData("patch", 60, JobResultKind.Retry)]
+    public async Task Only_a_lasting_denial_fails_an_adoption(string verb, int seconds, JobResultKind expected)
+    {
+        await LeaveRunningAsync();
+        Finish("Complete");
+        FailFor(TimeSpan.FromSeconds(seconds), verb, HttpStatusCode.Forbidden);
+        Assert.Equal(expected, (await RunAsync(2)).Kind);
+    }
+
+    [Fact]
+    public async Task A_cancellation_repeats_a_denied_deletion()
+    {
+        await RunAsync(1, "pods", () =>
+        {
+            _stop(StopReason.Cancelled);
+            FailFor(TimeSpan.FromSeconds(25), "delete", HttpStatusCode.Forbidden);
+        });
+        Assert.Empty(_server.Jobs);
+    }
+
+    [Fact]
+    public async Task A_failing_credential_plugin_is_a_denial()
+    {
+        var plugin = new k8s.KubeConfigModels.ExternalExecution { Command = "no-such-credential-plugin" };
+        using var api = new KubernetesApi(new k8s.KubernetesClientConfiguration
+        {
+            Host = "http://kubernetes.invalid",
+            TokenProvider = new k8s.Authentication.ExecTokenProvider(plugin),
+        });
+
+        var error = await Assert.ThrowsAsync<KubernetesApiException>(
+            () => api.FindJobAsync("default", "a", TestContext.Current.CancellationToken));
+
+        Assert.True(error.IsAccessDenied);
+    }
+
     [Theory]
     [InlineData(HttpStatusCode.UnprocessableEntity, JobResultKind.Fail)]
     [InlineData(HttpStatusCode.Forbidden, JobResultKind.Retry)]
@@ -316,6 +375,22 @@ public sealed class KubernetesAttemptTests : IDisposable
 
     private void SetToken(long token) =>
         _server.Change(job => job["metadata"]!["labels"]![KubernetesJob.FencingTokenKey] = $"{token}");
+
+    // Each failed request takes five seconds.
+    private void FailFor(TimeSpan duration, string verb, HttpStatusCode status)
+    {
+        var end = _time.GetUtcNow() + duration;
+        _server.Before = each =>
+        {
+            if (each != verb || _time.GetUtcNow() >= end)
+            {
+                return null;
+            }
+
+            _time.Advance(TimeSpan.FromSeconds(5));
+            return status;
+        };
+    }
 
     private void Once(string verb, Action action) => _server.Before = each =>
     {

@@ -80,7 +80,8 @@ public sealed class KubernetesTlsTests
                 return false;
             }
 
-            await tls.WriteAsync("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), Never);
+            await tls.WriteAsync(
+                "HTTP/1.1 404 Not Found\r\nContent-Length: 17\r\n\r\n{\"kind\":\"Status\"}"u8.ToArray(), Never);
             return true;
         }
         catch (Exception error) when (error is IOException or AuthenticationException)
