@@ -7,7 +7,7 @@ namespace Sched.JepsenStyle.Guarantees;
 
 /// <summary>
 /// A shell worker, an HTTP worker, and the web server that runs and records their handlers. Each posts a job's script
-/// to <c>/QUEUE/ID</c>, with the fencing token at the end of the <c>webhook-id</c> header.
+/// to <c>/QUEUE/ID</c>, with the fencing token in the <c>sched-fencing-token</c> header.
 /// </summary>
 internal sealed class RemoteHandlers : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class RemoteHandlers : IDisposable
 
     private const string ShellCommand = $$"""
         status=$(curl --silent --noproxy '*' --output /dev/null --write-out '%{http_code}' --data-binary @- \
-            --header "webhook-id: $SCHED_EXECUTION_ID/$SCHED_FENCING_TOKEN" "$0$SCHED_QUEUE/$SCHED_JOB_ID")
+            --header "sched-fencing-token: $SCHED_FENCING_TOKEN" "$0$SCHED_QUEUE/$SCHED_JOB_ID")
         case $status in 200) exit 0 ;; 410) exit {{FailExitCode}} ;; *) exit 1 ;; esac
         """;
 
@@ -117,11 +117,11 @@ internal sealed class RemoteHandlers : IDisposable
         }
     }
 
-    // The request does not tell the attempt.
+    // A shell worker's request does not tell the attempt.
     private async Task<HandlerOutcome> RunAsync(HttpListenerRequest request, byte[] script)
     {
         var path = request.Url!.AbsolutePath.Split('/', 3);
-        var token = long.Parse(request.Headers["webhook-id"]!.Split('/')[^1], CultureInfo.InvariantCulture);
+        var token = long.Parse(request.Headers["sched-fencing-token"]!, CultureInfo.InvariantCulture);
         var worker = Workers.Single(each => each.Name == path[1]).Worker;
         var run = _history.AddRun(new HandlerRun(worker, path[2], path[1], token, Attempt: 0, _history.Now()));
         var (outcome, duration) = Script.Choose(script, token);

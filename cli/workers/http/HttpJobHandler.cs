@@ -105,9 +105,10 @@ internal sealed partial class HttpJobHandler(
             request.Content = new ByteArrayContent([]);
         }
 
-        // Each attempt has its own webhook ID. The part before the '/' is the same for all attempts, so that the
-        // receiver can detect retries.
-        var id = $"{PercentEncode(job.ExecutionId)}/{job.FencingToken}";
+        // Standard Webhooks keeps the ID across retries. A receiver may also compare only the part before the last '/'.
+        var id = $"{PercentEncode(job.ExecutionId)}/0";
+        request.Headers.Add("sched-attempt", $"{job.Attempt}");
+        request.Headers.Add("sched-fencing-token", $"{job.FencingToken}");
         var headers = signingKey is null
             ? [("webhook-id", id)]
             : WebhookSignature.HeadersOf(signingKey, id, time.GetUtcNow(), Encoding.UTF8.GetBytes(call.Body));
@@ -146,8 +147,11 @@ internal sealed partial class HttpJobHandler(
     }
 
     // A header value must be ASCII, and loses its leading spaces. Encoding '%' too keeps different IDs different.
+    // A dot would be ambiguous in the signed text.
     private static string PercentEncode(string text) => string.Concat(text.EnumerateRunes().Select(static rune =>
-        rune.Value is > ' ' and <= '~' and not '%' ? rune.ToString() : Uri.EscapeDataString(rune.ToString())));
+        rune.Value == '.' ? "%2E"
+        : rune.Value is > ' ' and <= '~' and not '%' ? rune.ToString()
+        : Uri.EscapeDataString(rune.ToString())));
 
     /// <summary>
     /// Reads the start of the response body. Returns null if the read fails or times out. If the job is being stopped,

@@ -121,13 +121,15 @@ public sealed class HttpJobResponseTests : IDisposable
     [InlineData("ns/report/7/2031-07-01T06:00:00Z", "ns/report/7/2031-07-01T06:00:00Z")]
     [InlineData("ns/m\u00FCller \U0001F600", "ns/m%C3%BCller%20%F0%9F%98%80")]
     [InlineData("ns/m%C3%BCller", "ns/m%25C3%25BCller")]
-    public async Task The_webhook_ID_is_percent_encoded(string executionId, string encoded)
+    [InlineData("ns/anna@shop.example", "ns/anna@shop%2Eexample")]
+    public async Task The_webhook_ID_is_percent_encoded_and_has_no_fencing_token(string executionId, string encoded)
     {
         _executionId = executionId;
 
         await CallAsync("", Ok);
 
-        Assert.Contains($"\r\nwebhook-id: {encoded}/1\r\n", Assert.Single(_heard), StringComparison.Ordinal);
+        Assert.Contains($"\r\nwebhook-id: {encoded}/0\r\n", Assert.Single(_heard), StringComparison.Ordinal);
+        Assert.Contains("\r\nsched-fencing-token: 1\r\n", _heard[0], StringComparison.Ordinal);
     }
 
     [Fact]
