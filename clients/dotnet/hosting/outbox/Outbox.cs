@@ -282,18 +282,7 @@ internal sealed class Outbox(
         CancellationToken cancellationToken)
     {
         var table = new OutboxTable(connection, transaction, NamespaceOf(client), isAsync);
-
-        // Check for the table on every insert: a rollback may have removed it, or the connection may have switched
-        // schemas. The result cannot be cached per transaction object, because Npgsql reuses those objects.
-        var (place, exists) = await table.FindAsync(cancellationToken);
-        var database = Databases.FirstOrDefault(each => each.Knows(place))
-            ?? await RunAsync(() => FindAsync(connection, place, cancellationToken), isAsync);
-        if (!exists)
-        {
-            await (OutboxSql.For(connection).CreatesInTransaction
-                ? table.CreateAsync(cancellationToken)
-                : RunAsync(() => database.CreateAsync(cancellationToken), isAsync));
-        }
+        var database = await PrepareTableAsync(connection, table, isAsync, cancellationToken);
 
         // The rows are inserted in program order, which an ordered queue keeps. So several keys are locked beforehand,
         // in the same order in all transactions, which prevents deadlocks.
@@ -317,6 +306,36 @@ internal sealed class Outbox(
         }
 
         database.Signal();
+    }
+
+    // Returns the connection's database, after creating its tables if they are missing.
+    private async Task<OutboxDatabase> PrepareTableAsync(
+        DbConnection connection, OutboxTable table, bool isAsync, CancellationToken cancellationToken)
+    {
+        // On MySQL, looking for the table starts the transaction's snapshot, which could not read a newer table.
+        var createsInTransaction = OutboxSql.For(connection).CreatesInTransaction;
+        if (!createsInTransaction && Databases.Any(static each => !each.HasTable)
+            && await GetDatabaseAsync(await table.FindPlaceAsync(cancellationToken)) is { HasTable: false } empty)
+        {
+            await RunAsync(() => empty.CreateAsync(cancellationToken), isAsync);
+        }
+
+        // Check for the table on every insert: a rollback may have removed it, or the connection may have switched
+        // schemas. The result cannot be cached per transaction object, because Npgsql reuses those objects.
+        var (place, exists) = await table.FindAsync(cancellationToken);
+        var database = await GetDatabaseAsync(place);
+        if (!exists)
+        {
+            await (createsInTransaction
+                ? table.CreateAsync(cancellationToken)
+                : RunAsync(() => database.CreateAsync(cancellationToken), isAsync));
+        }
+
+        return database;
+
+        async Task<OutboxDatabase> GetDatabaseAsync(OutboxLocation place) =>
+            Databases.FirstOrDefault(each => each.Knows(place))
+            ?? await RunAsync(() => FindAsync(connection, place, cancellationToken), isAsync);
     }
 
     private async Task<OutboxDatabase> FindAsync(

@@ -20,6 +20,9 @@ internal sealed class OutboxDatabase(
     /// <summary>The database and schema of the outbox table; null until a connection has succeeded.</summary>
     public string? Schema { get; private set; }
 
+    /// <summary>Whether the outbox table existed when it was last looked for.</summary>
+    public bool HasTable { get; private set; }
+
     /// <summary>Why the relay's last pass failed to submit all jobs; null if it succeeded.</summary>
     public string? RelayError { get; set; }
 
@@ -40,13 +43,30 @@ internal sealed class OutboxDatabase(
     /// Creates the table on a separate connection, for databases that cannot create it inside the job's transaction.
     /// </summary>
     public Task<bool> CreateAsync(CancellationToken cancellationToken) => ConnectAsync(
-        static async (table, end) =>
+        async (table, end) =>
         {
-            await table.CreateAsync(end);
-            return true;
+            await (await ExistsAsync(table, end) ? Task.CompletedTask : table.CreateAsync(end));
+            return HasTable = true;
         },
         isLocking: false,
         cancellationToken);
+
+    /// <summary>
+    /// Creates missing tables in such a database before any transaction needs them, because InnoDB refuses to read a
+    /// table that is newer than the transaction's snapshot. An empty database is left alone: EF Core's
+    /// <c>EnsureCreated</c> does nothing once there is a table.
+    /// </summary>
+    public async Task CreateAheadAsync(CancellationToken cancellationToken)
+    {
+        await using var scope = scopes.CreateAsyncScope();
+        if (!OutboxSql.For(connect(scope.ServiceProvider)).CreatesInTransaction && await ConnectAsync(
+            async (table, end) => !await ExistsAsync(table, end) && await table.HasAnyTableAsync(end),
+            isLocking: false,
+            cancellationToken))
+        {
+            await CreateAsync(cancellationToken);
+        }
+    }
 
     /// <summary>
     /// Runs an operation on the outbox table, in a transaction if the database uses row locks. Returns the default
@@ -99,7 +119,7 @@ internal sealed class OutboxDatabase(
     private async Task<bool> ExistsAsync(OutboxTable table, CancellationToken cancellationToken)
     {
         var (place, exists) = await table.FindAsync(cancellationToken);
-        (_places[place.Server], Schema) = (place, place.Schema);
+        (_places[place.Server], Schema, HasTable) = (place, place.Schema, exists);
         return exists;
     }
 

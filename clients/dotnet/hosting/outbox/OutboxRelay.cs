@@ -35,6 +35,19 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         return count > 0 || delay is null ? count : throw delay;
     }
 
+    /// <summary>Runs <see cref="OutboxDatabase.CreateAheadAsync"/>. A failure does not stop the application.</summary>
+    public async Task PrepareAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await database.CreateAheadAsync(cancellationToken).WaitAsync(MaxPause, cancellationToken);
+        }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+        {
+            Log.NotPrepared(log, error.Message);
+        }
+    }
+
     /// <summary>Relays jobs until the application stops.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -197,7 +210,8 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
         if (done.Count > 0)
         {
-            await table.RemoveAsync(done, cancellationToken);
+            // Two relays that delete the same rows in different orders could deadlock.
+            await table.RemoveAsync([.. done.OrderBy(static row => row.Position)], cancellationToken);
         }
 
         return failures;
@@ -289,5 +303,9 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         [LoggerMessage(5, LogLevel.Warning,
             "Old rows of the table sched_outbox_versions could not be deleted. The next attempt is in an hour: {Why}")]
         public static partial void CleanupFailed(ILogger logger, string why);
+
+        [LoggerMessage(6, LogLevel.Information,
+            "The outbox tables were not checked at startup. If they are missing, the first job creates them: {Why}")]
+        public static partial void NotPrepared(ILogger logger, string why);
     }
 }

@@ -23,6 +23,12 @@ internal sealed class OutboxRelays(Outbox outbox, SchedClient client, DevNode de
         return count;
     }
 
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(_relays.Select(relay => relay.PrepareAsync(cancellationToken)));
+        await base.StartAsync(cancellationToken);
+    }
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (_relays.Length > 0)

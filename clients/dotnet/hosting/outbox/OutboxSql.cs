@@ -8,6 +8,9 @@ namespace Sched.Hosting;
 /// A key's version is the database's time in microseconds, or the previous version plus one if that is higher. So it
 /// keeps rising after the key's row was cleaned up, or the database was restored from a backup.
 /// </para>
+/// <para>
+/// Lists are numbered parameters, such as <c>@position0</c>, so that a database can reuse a statement's plan.
+/// </para>
 /// </summary>
 internal sealed record OutboxSql
 {
@@ -32,6 +35,9 @@ internal sealed record OutboxSql
 
     /// <summary>Only for PostgreSQL, the one dialect with a <see cref="TransactionId"/>.</summary>
     public const string IsInProgress = "SELECT txid_status(@transaction) = 'in progress'";
+
+    /// <summary>Only for MySQL, the one dialect without <see cref="CreatesInTransaction"/>.</summary>
+    public const string CountTables = "SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = DATABASE()";
 
     // A version is kept for a day, so the order survives a database clock that jumps back by less than that.
     private const long VersionRetentionMicroseconds = 24L * 60 * 60 * 1_000_000;
@@ -82,6 +88,18 @@ internal sealed record OutboxSql
     /// <summary>Follows an INSERT, and starts a result whose first column is the new row's position.</summary>
     public required string ReturnPosition { get; init; }
 
+    /// <summary>Whether a row is of <c>@namespace</c>, even if the database's collation ignores case.</summary>
+    public string IsOwn { get; init; } = "namespace = @namespace";
+
+    /// <summary>The version that <see cref="RaiseVersion"/> has stored. Valid until the next INSERT.</summary>
+    public string RaisedVersion { get; init; } = KeyVersion;
+
+    /// <summary>
+    /// Whether each row is changed by a statement of its own, in one transaction. For a list of positions, InnoDB may
+    /// scan the table, and then waits for the uncommitted rows of other transactions.
+    /// </summary>
+    public bool ChangesRowsSingly { get; init; }
+
     /// <summary>A table hint for a dialect whose plain reads would wait for open transactions.</summary>
     public string ReadHint { get; init; } = "";
 
@@ -91,38 +109,39 @@ internal sealed record OutboxSql
     /// <summary>The table hint and the final clause that lock a query's rows, and skip those already locked.</summary>
     public (string Hint, string Clause) Lock { get; init; } = ("", "");
 
-    /// <summary>Inserts an unversioned operation. Returns its position, the transaction's ID and 0.</summary>
+    /// <summary>Inserts an unversioned operation. Returns its position and the transaction's ID.</summary>
     public string Add => $"""
         INSERT INTO sched_outbox (namespace, id, operation, version, is_cancel, queue, order_hash)
-        VALUES (@namespace, @id, @operation, 0, 0, @queue, @order) {ReturnPosition}, {TransactionId}, 0
+        VALUES (@namespace, @id, @operation, 0, 0, @queue, @order) {ReturnPosition}, {TransactionId}
         """;
 
-    /// <summary>Inserts a key's next operation. Returns its position, the transaction's ID and the version.</summary>
+    /// <summary>Like <see cref="Add"/> for a key's next operation, but first returns its version.</summary>
     public string AddVersioned => $"""
         {RaiseVersion.Replace("{now}", Now, StringComparison.Ordinal)}
+        SELECT {RaisedVersion};
         {RemoveOlder}
         INSERT INTO sched_outbox (namespace, id, operation, key_hash, version, is_cancel, queue, order_hash)
-        VALUES (@namespace, @id, @operation, @key, {KeyVersion}, @cancel, @queue, @order)
-        {ReturnPosition}, {TransactionId}, {KeyVersion}
+        VALUES (@namespace, @id, @operation, @key, {RaisedVersion}, @cancel, @queue, @order)
+        {ReturnPosition}, {TransactionId}
         """;
 
     public string CountRejected => $"""
         SELECT COUNT(*), COALESCE(MIN(rejected), '') FROM sched_outbox {ReadHint}
-        WHERE namespace = @namespace AND rejected IS NOT NULL
+        WHERE {IsOwn} AND rejected IS NOT NULL
         """;
 
     public string CountBlocked =>
-        $"SELECT COUNT(*) FROM sched_outbox {ReadHint} WHERE namespace = @namespace AND {IsBlocked}";
+        $"SELECT COUNT(*) FROM sched_outbox {ReadHint} WHERE {IsOwn} AND {IsBlocked}";
 
     public string CountForeign =>
-        $"SELECT COUNT(*), COALESCE(MIN(namespace), '') FROM sched_outbox {ReadHint} WHERE namespace <> @namespace";
+        $"SELECT COUNT(*), COALESCE(MIN(namespace), '') FROM sched_outbox {ReadHint} WHERE NOT ({IsOwn})";
 
     /// <summary>
     /// Reads the positions of the rejected rows to retry. Like <see cref="Read"/>, it never waits for a row lock while
     /// it holds another.
     /// </summary>
     public string ReadRejected =>
-        $"SELECT position FROM sched_outbox {Lock.Hint} WHERE namespace = @namespace AND {IsRetryable} {Lock.Clause}";
+        $"SELECT position FROM sched_outbox {Lock.Hint} WHERE {IsOwn} AND {IsRetryable} {Lock.Clause}";
 
     /// <summary>The text before and after a query's columns and clauses that limits its rows.</summary>
     public (string Before, string After) Limit { get; init; } = ("", $"LIMIT {MaxRowsPerRead}");
@@ -171,7 +190,7 @@ internal sealed record OutboxSql
         SELECT {Limit.Before} position, id, operation, version, CASE WHEN {IsSuperseded} THEN 1 ELSE 0 END,
             key_hash, queue, order_hash
         FROM sched_outbox {Lock.Hint}
-        WHERE namespace = @namespace AND position > @after AND ({IsReady} OR {IsSuperseded})
+        WHERE {IsOwn} AND position > @after AND ({IsReady} OR {IsSuperseded})
         ORDER BY position {Limit.After} {Lock.Clause}
         """;
 
@@ -265,18 +284,18 @@ internal sealed record OutboxSql
             WHEN NOT MATCHED THEN INSERT (key_hash, version, id) VALUES (wanted.key_hash, 0, '');
             """,
 
-        // A row with a fairness key is left to the relay. ReadEarlier would miss it, even if the delete is rolled back.
-        RemoveOlder = """
-            DELETE FROM sched_outbox WITH (READPAST, READCOMMITTEDLOCK)
-            WHERE key_hash = @key AND is_cancel = 0 AND order_hash IS NULL;
-            """,
+        // The relay deletes all older rows. READPAST is an error in a SERIALIZABLE or SNAPSHOT transaction.
+        RemoveOlder = "",
         ReturnPosition = "; SELECT SCOPE_IDENTITY()",
 
         // A skipped version only makes the relay send a row that the cluster then orders. An older cancel is skipped
         // only while a relay deletes or updates it, because transactions never delete cancels.
         ReadHint = "WITH (READPAST, READCOMMITTEDLOCK)",
         ReadAllHint = "WITH (READUNCOMMITTED)",
-        Lock = ("WITH (UPDLOCK, ROWLOCK, READPAST)", ""),
+        IsOwn = "namespace COLLATE Latin1_General_100_BIN2 = @namespace",
+
+        // With READ_COMMITTED_SNAPSHOT, as on Azure SQL, READPAST requires READCOMMITTEDLOCK, which excludes ROWLOCK.
+        Lock = ("WITH (UPDLOCK, READPAST, READCOMMITTEDLOCK)", ""),
         Limit = ($"TOP ({MaxRowsPerRead})", ""),
         BeforeTable = "EXEC sp_getapplock @Resource = 'sched_outbox', @LockMode = 'Exclusive';",
         RequireTransaction = "IF @@TRANCOUNT = 0 THROW 50000, 'The transaction has ended.', 1;",
@@ -307,10 +326,13 @@ internal sealed record OutboxSql
                 INDEX (key_hash)) ENGINE InnoDB CHARACTER SET utf8mb4;
             """,
         Now = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
+
+        // The session remembers the version, because a transaction cannot read a table that is newer than its snapshot.
         RaiseVersion = """
-            INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, {now}, @id)
-            ON DUPLICATE KEY UPDATE version = GREATEST(version + 1, {now}), id = @id;
+            INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, LAST_INSERT_ID({now}), @id)
+            ON DUPLICATE KEY UPDATE version = LAST_INSERT_ID(GREATEST(version + 1, {now})), id = @id;
             """,
+        RaisedVersion = "LAST_INSERT_ID()",
         LockKey = """
             INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, 0, '')
             ON DUPLICATE KEY UPDATE version = version
@@ -318,6 +340,8 @@ internal sealed record OutboxSql
 
         // The relay deletes all older rows. Here a DELETE would take gap locks, and deadlock with other keys' inserts.
         RemoveOlder = "",
+        IsOwn = "CAST(namespace AS BINARY) = CAST(@namespace AS BINARY)",
+        ChangesRowsSingly = true,
         CreatesInTransaction = false,
         Exists = """
             SELECT COUNT(*) FROM information_schema.tables
@@ -382,14 +406,14 @@ internal sealed record OutboxSql
     /// Returns a query for the rows that precede a page or lie in its gaps, whether or not another relay has locked
     /// them. For each order hash, it returns the position of the first such row, and of the first rejected row or 0.
     /// </summary>
-    /// <param name="page">The positions of the page's rows, in ascending order.</param>
+    /// <param name="rows">The number of the page's rows, whose positions are in ascending order.</param>
     /// <param name="hashes">The number of order hashes, which are the parameters <c>@order0</c> and so on.</param>
-    public string ReadEarlier(long[] page, int hashes) => $"""
+    public string ReadEarlier(int rows, int hashes) => $"""
         SELECT order_hash, MIN(position), COALESCE(MIN(CASE WHEN rejected IS NOT NULL THEN position END), 0)
         FROM sched_outbox {ReadAllHint}
-        WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)})
+        WHERE position < @position{rows - 1} AND position NOT IN ({List("position", rows)})
         AND (rejected IS NULL OR {IsBlocking})
-        AND order_hash IN ({string.Join(',', Enumerable.Range(0, hashes).Select(static i => $"@order{i}"))})
+        AND order_hash IN ({List("order", hashes)})
         GROUP BY order_hash
         """;
 
@@ -397,30 +421,29 @@ internal sealed record OutboxSql
     /// Returns a query for the rows that precede a page or lie in its gaps, and have one of some IDs or order hashes.
     /// It returns each row's position, ID and order hash, and 1 if the row was rejected.
     /// </summary>
-    /// <param name="page">The positions of the page's rows, in ascending order.</param>
+    /// <param name="rows">The number of the page's rows, whose positions are in ascending order.</param>
     /// <param name="names">The number of IDs and order hashes: the parameters <c>@name0</c> and so on.</param>
-    public string ReadDependencies(long[] page, int names)
+    public string ReadDependencies(int rows, int names)
     {
-        var list = string.Join(',', Enumerable.Range(0, names).Select(static i => $"@name{i}"));
+        var list = List("name", names);
         return $"""
             SELECT position, id, order_hash, CASE WHEN rejected IS NULL THEN 0 ELSE 1 END
             FROM sched_outbox {ReadAllHint}
-            WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)}) AND namespace = @namespace
+            WHERE position < @position{rows - 1} AND position NOT IN ({List("position", rows)}) AND {IsOwn}
             AND (id IN ({list}) OR order_hash IN ({list}))
             """;
     }
 
     /// <summary>Returns a statement that marks rows of <c>@order</c> as blocked by the row <c>@blocker</c>.</summary>
-    public string Block(long[] positions) => $"UPDATE sched_outbox {ReadHint} SET blocked_by = @blocker "
-        + $"WHERE position IN ({string.Join(',', positions)}) AND order_hash = @order";
+    public string Block(int rows) => ChangeRows(
+        rows,
+        list => $"UPDATE sched_outbox {ReadHint} SET blocked_by = @blocker "
+            + $"WHERE position IN ({list("position")}) AND order_hash = @order");
 
-    /// <summary>
-    /// Returns a statement that deletes rows by position and job ID. Each job ID is a parameter named after its row's
-    /// position, such as <c>@id7</c>.
-    /// </summary>
-    public string Remove(long[] positions) =>
-        $"DELETE FROM sched_outbox {ReadHint} WHERE position IN ({string.Join(',', positions)}) "
-        + $"AND id IN ({string.Join(',', positions.Select(static position => $"@id{position}"))})";
+    /// <summary>Returns a statement that deletes rows by position and job ID.</summary>
+    public string Remove(int rows) => ChangeRows(
+        rows,
+        list => $"DELETE FROM sched_outbox {ReadHint} WHERE position IN ({list("position")}) AND id IN ({list("id")})");
 
     /// <summary>
     /// Returns the SQL dialect for a connection. It is detected from the parameter type, because a profiler may wrap
@@ -456,6 +479,16 @@ internal sealed record OutboxSql
         using var command = connection.CreateCommand();
         return command.CreateParameter().GetType().Name.Replace("Parameter", "", StringComparison.Ordinal);
     }
+
+    private static string List(string name, int count) =>
+        string.Join(',', Enumerable.Range(0, count).Select(i => $"@{name}{i}"));
+
+    // The statement gets a function that lists the parameters with a name.
+    private string ChangeRows(int rows, Func<Func<string, string>, string> statement) => ChangesRowsSingly
+        ? string.Join(
+            ';',
+            ["START TRANSACTION", .. Enumerable.Range(0, rows).Select(i => statement(name => $"@{name}{i}")), "COMMIT"])
+        : statement(name => List(name, rows));
 
     private string HasCancel(string comparison) => $"""
         EXISTS (SELECT 1 FROM sched_outbox other {ReadHint} WHERE other.key_hash = sched_outbox.key_hash

@@ -64,8 +64,15 @@ internal sealed class OutboxTable(
         return (new OutboxLocation(OutboxSql.ServerOf(connection), $"{row[0]}"), Number(row[1]) > 0);
     }
 
+    /// <summary>Like <see cref="FindAsync"/>, but reads no table.</summary>
+    public async Task<OutboxLocation> FindPlaceAsync(CancellationToken cancellationToken) =>
+        new(OutboxSql.ServerOf(connection), $"{(await QueryAsync(_sql.Place, cancellationToken))[0][0]}");
+
     public Task CreateAsync(CancellationToken cancellationToken) =>
         QueryAsync(_sql.BeforeTable + _sql.Tables, cancellationToken);
+
+    public async Task<bool> HasAnyTableAsync(CancellationToken cancellationToken) =>
+        Number((await QueryAsync(OutboxSql.CountTables, cancellationToken))[0][0]) > 0;
 
     /// <summary>Locks a key's row until the transaction ends, without raising its version.</summary>
     public Task LockKeyAsync(string keyHash, CancellationToken cancellationToken) =>
@@ -90,7 +97,7 @@ internal sealed class OutboxTable(
                 cancellationToken,
                 [.. row, ("@key", key), ("@cancel", operation.IsCancel ? 1 : 0)])
             : QueryAsync(guard + _sql.Add, cancellationToken, row));
-        return (Number(added[0][0]), Number(added[0][1]), Number(added[0][2]));
+        return (Number(added[^1][0]), Number(added[^1][1]), operation.KeyHash is null ? 0 : Number(added[0][0]));
     }
 
     /// <summary>Returns the ID and version of a key's last operation; the default value if it has none.</summary>
@@ -132,9 +139,9 @@ internal sealed class OutboxTable(
         List<OutboxRow> page, string[] orderHashes, CancellationToken cancellationToken)
     {
         var rows = await QueryAsync(
-            _sql.ReadEarlier(PositionsOf(page), orderHashes.Length),
+            _sql.ReadEarlier(page.Count, orderHashes.Length),
             cancellationToken,
-            [.. orderHashes.Select(static (hash, i) => ($"@order{i}", (object)hash))]);
+            [.. PositionsOf(page), .. List("order", orderHashes)]);
         return rows.ToDictionary(
             static row => (string)row[0], static row => (Number(row[1]), Number(row[2])), StringComparer.Ordinal);
     }
@@ -147,9 +154,9 @@ internal sealed class OutboxTable(
         foreach (var some in names.Chunk(MaxNamesPerQuery))
         {
             var rows = await QueryAsync(
-                _sql.ReadDependencies(PositionsOf(page), some.Length),
+                _sql.ReadDependencies(page.Count, some.Length),
                 cancellationToken,
-                [Namespace, .. some.Select(static (name, i) => ($"@name{i}", (object)name))]);
+                [Namespace, .. PositionsOf(page), .. List("name", some)]);
             dependencies.AddRange(rows.Select(
                 static row =>
                     new OutboxDependency(Number(row[0]), (string)row[1], row[2] as string, Number(row[3]) > 0)));
@@ -168,12 +175,14 @@ internal sealed class OutboxTable(
 
     /// <summary>Marks rows with one order hash as blocked by the rejected row at a position.</summary>
     public Task BlockAsync(List<OutboxRow> rows, long blocker, CancellationToken cancellationToken) => QueryAsync(
-        _sql.Block(PositionsOf(rows)), cancellationToken, ("@blocker", blocker), ("@order", rows[0].OrderHash!));
+        _sql.Block(rows.Count),
+        cancellationToken,
+        [.. PositionsOf(rows), ("@blocker", blocker), ("@order", rows[0].OrderHash!)]);
 
     public Task RemoveAsync(IReadOnlyList<OutboxRow> rows, CancellationToken cancellationToken) => QueryAsync(
-        _sql.Remove(PositionsOf(rows)),
+        _sql.Remove(rows.Count),
         cancellationToken,
-        [.. rows.Select(static row => ($"@id{row.Position}", (object)row.Id))]);
+        [.. PositionsOf(rows), .. List("id", rows.Select(static row => row.Id))]);
 
     public Task RejectAsync(OutboxRow row, string why, CancellationToken cancellationToken) => QueryAsync(
         OutboxSql.Reject,
@@ -229,7 +238,11 @@ internal sealed class OutboxTable(
         return old.Count;
     }
 
-    private static long[] PositionsOf(IEnumerable<OutboxRow> rows) => [.. rows.Select(static row => row.Position)];
+    private static IEnumerable<(string, object)> PositionsOf(IEnumerable<OutboxRow> rows) =>
+        List("position", rows.Select(static row => row.Position));
+
+    private static IEnumerable<(string, object)> List<T>(string name, IEnumerable<T> values)
+        where T : notnull => values.Select((value, i) => ($"@{name}{i}", (object)value));
 
     // Databases differ in the integer types that they return.
     private static long Number(object value) => Convert.ToInt64(value, CultureInfo.InvariantCulture);

@@ -63,6 +63,16 @@ public abstract partial class OutboxTests(OneNode node) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_relay_leaves_the_rows_of_a_namespace_that_differs_only_by_case()
+    {
+        using var host = NewHost();
+        await PlaceAsync(host, [1]);
+        await RunAsync("UPDATE sched_outbox SET namespace = 'Default'");
+
+        Assert.Equal((0, 1L), (await RelayAsync(host), await CountAsync()));
+    }
+
+    [Fact]
     public async Task Several_applications_share_the_work_and_each_job_runs_once()
     {
         using var sent = new SentJobs(_queue);
@@ -510,12 +520,62 @@ public sealed class PostgreSqlOutboxTests(OneNode node, PostgreSqlServer server)
 }
 
 /// <summary>
-/// Runs the outbox tests on MariaDB, which cannot create a table inside a transaction. The outbox uses the same SQL for
-/// MySQL.
+/// Runs the outbox tests on a database with MySQL's dialect, which cannot create a table inside a transaction.
 /// </summary>
-public sealed class MariaDbOutboxTests(OneNode node, MariaDbServer server)
-    : OutboxTests(node), IClassFixture<OneNode>, IClassFixture<MariaDbServer>
+public abstract class MySqlDialectOutboxTests(OneNode node, MySqlDialectServer server) : OutboxTests(node)
 {
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public async Task The_first_transaction_can_read_and_then_set_a_job_by_unique_key(bool isStarted, int sets)
+    {
+        await RunAsync("CREATE TABLE orders (number INT)");
+        using var host = NewHost();
+        await (isStarted ? host.StartAsync(Cancelled) : Task.CompletedTask);
+        await using var connection = new MySqlConnection(Database);
+        await connection.OpenAsync(Cancelled);
+        await using var transaction = await connection.BeginTransactionAsync(Cancelled);
+        await using var read = new MySqlCommand("SELECT COUNT(*) FROM orders", connection, transaction);
+        await read.ExecuteScalarAsync(Cancelled);
+
+        for (var i = 0; i < sets; i++)
+        {
+            await host.Services.GetRequiredService<IJobClient>().In(transaction)
+                .SetByUniqueKeyAsync(Database, new Paid(i), cancellationToken: Cancelled);
+        }
+
+        await transaction.CommitAsync(Cancelled);
+        Assert.Equal(1L, await RunAsync("SELECT COUNT(*) FROM sched_outbox_versions"));
+        await (isStarted ? host.StopAsync(Cancelled) : Task.CompletedTask);
+    }
+
+    [Fact]
+    public async Task The_start_leaves_an_empty_database_empty()
+    {
+        using var host = NewHost();
+        await host.StartAsync(Cancelled);
+        await host.StopAsync(Cancelled);
+
+        Assert.Equal(0L, await RunAsync(OutboxSql.CountTables));
+    }
+
+    [Fact]
+    public async Task An_open_transaction_does_not_hold_back_committed_jobs()
+    {
+        using var host = NewHost();
+        await using var slow = Connect(Database);
+        await slow.OpenAsync(Cancelled);
+        await using var open = await slow.BeginTransactionAsync(Cancelled);
+        await host.Services.GetRequiredService<IJobClient>().In(open).EnqueueAsync(new Paid(0), Cancelled);
+
+        // The optimizer's plan depends on the share of rows that a statement selects.
+        foreach (var count in (int[])[1, 2, 3, 5, 10, 40, 200])
+        {
+            await PlaceAsync(host, [.. Enumerable.Range(1, count)]);
+            Assert.Equal(count, await RelayAsync(host));
+        }
+    }
+
     [Fact]
     public Task Concurrent_first_transactions_create_one_table() => CheckFirstTransactionsAsync();
 
@@ -590,3 +650,10 @@ public sealed class MariaDbOutboxTests(OneNode node, MariaDbServer server)
     // Without row locks, several relays may send the same job.
     protected override void CheckSent(long sent, int jobs) => Assert.InRange(sent, jobs, jobs * 3);
 }
+
+public sealed class MariaDbOutboxTests(OneNode node, MariaDbServer server)
+    : MySqlDialectOutboxTests(node, server), IClassFixture<OneNode>, IClassFixture<MariaDbServer>;
+
+[Trait("Category", "Scheduled")]
+public sealed class MySqlOutboxTests(OneNode node, MySqlServer server)
+    : MySqlDialectOutboxTests(node, server), IClassFixture<OneNode>, IClassFixture<MySqlServer>;

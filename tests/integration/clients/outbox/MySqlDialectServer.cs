@@ -4,20 +4,32 @@ using Xunit;
 
 namespace Sched.Tests.Integration.Outbox;
 
-/// <summary>
-/// A private MariaDB server on a Unix socket, shared by all tests of a class. The tests are skipped if MariaDB is not
-/// installed.
-/// </summary>
-public sealed class MariaDbServer : IAsyncLifetime
+public sealed class MariaDbServer() : MySqlDialectServer(
+    "/usr/sbin/mariadbd", "mariadb-install-db", "--auth-root-authentication-method=normal", "--skip-test-db");
+
+/// <summary>MySQL, as <c>.ci/install mysql</c> installs it.</summary>
+public sealed class MySqlServer() : MySqlDialectServer(Program, Program, "--initialize-insecure")
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("sched-mariadb-").FullName;
+    private const string Program = "/opt/sched-tests/mysql/bin/mysqld";
+}
+
+/// <summary>
+/// A private server on a Unix socket, shared by all tests of a class. The tests are skipped if it is not installed.
+/// </summary>
+/// <param name="program">The server.</param>
+/// <param name="installer">The program that creates its data directory.</param>
+/// <param name="installerOptions">The options for a root account without a password.</param>
+public abstract class MySqlDialectServer(string program, string installer, params string[] installerOptions)
+    : IAsyncLifetime
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("sched-mysql-").FullName;
     private RunningProgram? _server;
 
     private string Server => $"Server={_directory}/socket;Protocol=unix;User ID=root;";
 
     public async ValueTask InitializeAsync()
     {
-        if (!File.Exists("/usr/sbin/mariadbd"))
+        if (!File.Exists(program))
         {
             return;
         }
@@ -27,15 +39,14 @@ public sealed class MariaDbServer : IAsyncLifetime
         string[] place =
             ["--no-defaults", $"--datadir={_directory}/data", $"--tmpdir={_directory}",
                 $"--user={Environment.UserName}"];
-        using (var create = new RunningProgram(
-            "mariadb-install-db", [.. place, "--auth-root-authentication-method=normal", "--skip-test-db"]))
+        using (var create = new RunningProgram(installer, [.. place, .. installerOptions]))
         {
             var end = await create.EndAsync();
             Assert.True(end.ExitCode == 0, end.Text);
         }
 
         _server = new RunningProgram(
-            "/usr/sbin/mariadbd", [.. place, $"--socket={_directory}/socket", "--skip-networking"]);
+            program, [.. place, $"--socket={_directory}/socket", "--skip-networking", "--loose-mysqlx=OFF"]);
         await _server.WaitForOutputAsync("ready for connections");
     }
 
@@ -50,6 +61,7 @@ public sealed class MariaDbServer : IAsyncLifetime
         }
 
         Directory.Delete(_directory, recursive: true);
+        GC.SuppressFinalize(this);
     }
 
     /// <summary>Creates a database and returns its connection string.</summary>
@@ -57,7 +69,7 @@ public sealed class MariaDbServer : IAsyncLifetime
     {
         if (_server is null)
         {
-            Assert.Skip("There is no 'mariadbd' in /usr/sbin (package mariadb-server).");
+            Assert.Skip($"There is no {program}. See .ci/install.");
         }
 
         var name = $"test_{Guid.NewGuid():N}";
