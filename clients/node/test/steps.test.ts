@@ -101,7 +101,26 @@ describe("steps", { concurrency: 6 }, () => {
     assert.match(`${warnings}`, /'inserted'.*'gone', 'b'/);
   });
 
-  for (const saved of ['{"done":[],"step":"a"}', '{"steps":[5]}', "5", "text"]) {
+  for (const [saved, cursor] of [
+    ['{"done":["a"],"step":"b","cursor":{"n":7},"waiting":false}', { n: 7 }],
+    ['{"done":["a"],"step":"b","cursor":0}', 0],
+    ['{"done":["a"],"step":"b","cursor":null}', undefined],
+  ] as const) {
+    it(`a job of 1.0.0-rc.1 keeps its finished steps and its cursor: ${saved}`, async (t) => {
+      const { sched, saves } = await observe(t);
+      const ran: unknown[] = [];
+      const handler = async (job: JobContext) => {
+        for (const name of ["a", "b"]) await job.step(name, () => void ran.push([name, job.cursor]));
+      };
+
+      await runJob(t, sched, handler, { state: saved });
+
+      assert.deepEqual(ran, [["b", cursor]]);
+      assert.equal(saves.at(-1).state, '{"steps":[["a","done"],["b","done"]]}');
+    });
+  }
+
+  for (const saved of ['{"done":[5],"step":"a"}', '{"steps":[5]}', "5", "text"]) {
     it(`a state without steps fails the attempt: ${saved}`, async (t) => {
       const { sched } = await connect();
 

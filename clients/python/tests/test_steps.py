@@ -153,7 +153,23 @@ async def test_unknown_steps_are_kept_unchanged_and_a_new_step_before_them_warns
     assert warnings == [(name, "inserted", ["gone", "b"])]
 
 
-@pytest.mark.parametrize("state", ['{"done":[],"step":"a"}', '{"steps":[5]}', "5", "text"])
+@pytest.mark.parametrize(("saved", "cursor"), [('{"n":7}', {"n": 7}), ("0", 0), ("null", None)])
+async def test_a_job_of_rc1_keeps_its_finished_steps_and_its_cursor(
+    proxy: Proxy, name: str, saved: str, cursor: object
+) -> None:
+    ran: list[object] = []
+
+    def handler(job: JobContext) -> None:
+        job.step("a", lambda: ran.append("a"))
+        job.step("b", lambda: ran.append(job.cursor))
+
+    await run_job(AsyncSched(proxy.url), name, handler, state=f'{{"done":["a"],"step":"b","cursor":{saved}}}')
+
+    assert ran == [cursor]
+    assert saves(proxy)[-1]["state"] == '{"steps":[["a","done"],["b","done"]]}'
+
+
+@pytest.mark.parametrize("state", ['{"done":[5],"step":"a"}', '{"steps":[5]}', "5", "text"])
 async def test_a_state_without_steps_fails_the_attempt(sched: AsyncSched, name: str, state: str) -> None:
     ran: list[int] = []
 

@@ -22,6 +22,8 @@ export function encodeSteps(records: StepRecords): string {
 export function decodeSteps(job: WireLease): StepRecords | undefined {
   const state = decodeState(job) as { steps?: unknown } | null | undefined;
   if (state === undefined) return undefined;
+  const json = `${job.saved_state ?? Buffer.from(job.saved_state_base64 ?? "", "base64")}`;
+  if (isRc1State(state)) return decodeRc1Steps(state, json);
   if (!Array.isArray(state?.steps) || !state.steps.every(isRecord)) {
     throw new Error(
       "The job's state was saved by code without steps, which this handler does not have. Deploy a build that has " +
@@ -29,7 +31,6 @@ export function decodeSteps(job: WireLease): StepRecords | undefined {
     );
   }
 
-  const json = `${job.saved_state ?? Buffer.from(job.saved_state_base64 ?? "", "base64")}`;
   const rows = splitJson(jsonMember(json, "steps")).map(splitJson) as [string, string, string?][];
   return new Map(rows.map(([name, status, data]) => [JSON.parse(name), { status: JSON.parse(status), data }]));
 }
@@ -42,6 +43,26 @@ export function keepStateText(jobs: WireLease[], response: string): void {
     texts ??= splitJson(jsonMember(response, "jobs"));
     job.saved_state = jsonMember(texts[index] as string, "saved_state");
   }
+}
+
+/** The saved state of 1.0.0-rc.1, in which steps had no values. */
+interface Rc1State {
+  done: string[];
+  step: string;
+  cursor?: unknown;
+  waiting?: unknown;
+}
+
+function isRc1State(state: unknown): state is Rc1State {
+  const { done, step } = (state ?? {}) as Partial<Rc1State>;
+  return Array.isArray(done) && [...done, step].every((name) => typeof name === "string");
+}
+
+function decodeRc1Steps({ done, step, cursor, waiting }: Rc1State, json: string): StepRecords {
+  const records = new Map<string, StepRecord>(done.map((name) => [name, { status: "done" }]));
+  const data = (cursor ?? null) === null ? undefined : jsonMember(json, "cursor");
+  if (waiting || data) records.set(step, { status: waiting ? "waiting" : "started", data });
+  return records;
 }
 
 function isRecord(row: unknown): boolean {

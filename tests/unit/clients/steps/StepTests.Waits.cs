@@ -36,6 +36,38 @@ public sealed partial class StepTests
         }
     }
 
+    [Theory]
+    [InlineData(",\"cursor\":\"row 7\"", "b row 7")]
+    [InlineData(""","cursor":null,"waiting":false""", "b ")]
+    [InlineData("", "b ")]
+    public void A_job_of_rc1_keeps_its_finished_steps_and_its_cursor(string rest, string ran)
+    {
+        var attempt = new FakeAttempt($$"""{"done":["a"],"step":"b"{{rest}}}""");
+
+        attempt.Run(async (job, token) =>
+        {
+            await job.StepAsync("a", () => _ran.Add("a"), token);
+            await job.StepAsync("b", () => _ran.Add($"b {job.GetCursor<string>()}"), token);
+        });
+
+        Assert.Equal([ran], _ran);
+        Assert.Equal([State("['a','done'],['b','done']")], attempt.States);
+    }
+
+    [Fact]
+    public void A_waiting_job_of_rc1_gets_the_outcome_of_its_wait()
+    {
+        var attempt = new FakeAttempt("""{"done":[],"step":"a","waiting":true}""")
+        {
+            Respond = Resume(TargetStatus.Succeeded, "other").Respond,
+        };
+
+        attempt.Run((job, token) =>
+            job.StepAsync("a", async stop => { await job.WaitForAsync(Other, null, stop); }, token));
+
+        Assert.Equal([State("['a','done']")], attempt.States);
+    }
+
     [Fact]
     public void An_unreadable_cursor_is_left_to_another_build() => Assert.Equal(
         AttemptEnding.Unsupported,

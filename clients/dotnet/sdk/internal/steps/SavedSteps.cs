@@ -42,8 +42,7 @@ internal sealed class SavedSteps(IReadOnlyList<SavedStep> steps)
     {
         try
         {
-            return new SavedSteps(
-                json.IsEmpty ? [] : [.. ParseValue(json).GetProperty("steps").EnumerateArray().Select(ParseStep)]);
+            return new SavedSteps(json.IsEmpty ? [] : [.. ParseSteps(ParseValue(json))]);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or KeyNotFoundException)
         {
@@ -90,6 +89,9 @@ internal sealed class SavedSteps(IReadOnlyList<SavedStep> steps)
         json.Flush();
         return buffer.WrittenMemory;
     }
+
+    private static IEnumerable<SavedStep> ParseSteps(JsonElement state) =>
+        state.TryGetProperty("steps", out var steps) ? steps.EnumerateArray().Select(ParseStep) : Rc1Steps.Parse(state);
 
     private static SavedStep ParseStep(JsonElement step) =>
         step.GetArrayLength() is 2 or 3 && (step[0].GetString(), step[1].GetString()) is ({ } name, { } status)

@@ -26,6 +26,8 @@ def decode_state(job: Json) -> dict[str, StepRecord] | None:
     if (text := read_bytes_field(job, "saved_state")) is None:
         return None
     match read_saved_state(job):
+        case {"done": list(done), "step": str()} if all(isinstance(name, str) for name in done):
+            return _decode_rc1_state(text.decode() if isinstance(text, bytes) else text)
         case {"steps": list(rows)} if all(map(_is_record, rows)):
             steps = json_member(text.decode() if isinstance(text, bytes) else text, "steps")
             return {
@@ -44,6 +46,16 @@ def keep_state_text(jobs: list[Json], response: str) -> None:
         for job, text in zip(jobs, split_json(json_member(response, "jobs")), strict=True):
             if isinstance(job.get("saved_state"), dict):
                 job["saved_state"] = json_member(text, "saved_state")
+
+
+def _decode_rc1_state(text: str) -> dict[str, StepRecord]:
+    """Reads the saved state of 1.0.0-rc.1, in which steps had no values."""
+    state = json.loads(text)
+    records = dict.fromkeys(state["done"], StepRecord("done"))
+    cursor = None if state.get("cursor") is None else json_member(text, "cursor")
+    if state.get("waiting") or cursor:
+        records[state["step"]] = StepRecord("waiting" if state.get("waiting") else "started", cursor)
+    return records
 
 
 def _is_record(row: object) -> bool:
