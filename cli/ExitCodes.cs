@@ -19,6 +19,7 @@ internal static class ExitCodes
     public const int Cancelled = 11;
     public const int Expired = 12;
     public const int Unknown = 13;
+    public const int UnsupportedFormat = 72;
     public const int JobStopping = 75;
     public const int Interrupted = 130;
 
@@ -33,6 +34,7 @@ internal static class ExitCodes
                cluster status --ok-to-stop: the cluster would lose quorum
           10   job get --wait: the job is DEAD; 11 CANCELLED; 12 EXPIRED; 13 UNKNOWN
                (schedule trigger --wait: the same as job get --wait --attempts 1)
+          72   backup verify: the backup needs another version of Sched
           75   job save: the command must exit, because its job is being stopped
           130  interrupted
         """;

@@ -22,9 +22,9 @@ internal sealed partial class FailStop(Action<string, int> exit, ILogger logger)
             return;
         }
 
-        if (error is UnsupportedFeatureLevelException)
+        if (error is UnsupportedFormatException)
         {
-            exit(error.Message, UnsupportedFeatureLevelException.ExitCode);
+            exit(error.Message, UnsupportedFormatException.ExitCode);
             return;
         }
 

@@ -64,7 +64,7 @@ internal static class CheckpointSizes
                 }
 
                 memory = Environment.WorkingSet;
-                @checked = Time(() => WithFile(host.VerifySnapshot));
+                @checked = Time(() => WithFile(file => host.VerifySnapshot(file)));
                 if (Environment.WorkingSet > memory + MaxCheckBytes)
                 {
                     throw new InvalidDataException("Checkpoint verification retains the data it reads.");

@@ -28,6 +28,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     private long _liveRunCount;
     private long _appliedTerm;
     private volatile bool _reportsStateChanges;
+    private volatile bool _isLevel2Rc1;
 
     public EngineHost(IJobStore store, long maxJobCacheBytes = JobCache.DefaultMaxBytes)
     {
@@ -73,6 +74,16 @@ public sealed class EngineHost : ILogApplier, IDisposable
         set => _reportsStateChanges = value;
     }
 
+    /// <summary>
+    /// See <see cref="EntryHeader.IsLevel2Rc1"/>. Set it before the first such entry. A snapshot of 1.0.0-rc.1 sets it
+    /// too.
+    /// </summary>
+    public bool IsLevel2Rc1
+    {
+        get => _isLevel2Rc1;
+        set => _isLevel2Rc1 = value;
+    }
+
     public string? ValidateEntry(long term, ReadOnlyMemory<byte> entry) =>
         EntryReader.ErrorOf(entry.Span) ?? (EntryReader.TermOf(entry.Span) == term
             ? null
@@ -87,7 +98,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
         // Copy the entry: the log's buffer is valid only during this call, but records and callers keep slices of it.
         var bytes = entry.ToArray();
-        UnsupportedFeatureLevelException.ThrowIfUnsupported(EntryReader.LevelOf(bytes));
+        UnsupportedFormatException.ThrowIfUnsupported(EntryReader.LevelOf(bytes));
         var applied = Apply(index, DecodeEntry(index, term, bytes), context);
         EntryApplied?.Invoke(applied);
     }
@@ -104,7 +115,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
             ThrowIfInconsistent();
             try
             {
-                _readAhead.Read(_engine, entries);
+                _readAhead.Read(_engine, entries, IsLevel2Rc1);
             }
             catch (Exception e) when (IsCausedByEntry(e))
             {
@@ -197,11 +208,16 @@ public sealed class EngineHost : ILogApplier, IDisposable
     /// Verifies a snapshot by reading it as startup does, but discards the data. Uses little memory and does not block
     /// applying.
     /// </summary>
+    /// <param name="input">The snapshot.</param>
+    /// <param name="lastSection">Where to stop; null to read all sections.</param>
+    /// <returns>The rules under which the snapshot was taken.</returns>
     /// <exception cref="InvalidDataException">Startup could not read this snapshot.</exception>
-    public void VerifySnapshot(Stream input)
+    /// <exception cref="UnsupportedFormatException">Its feature level is too high.</exception>
+    public Rules VerifySnapshot(Stream input, EngineSection? lastSection = null)
     {
         using var engine = new JobEngine(_store);
-        ReadSnapshotSections(input, engine, verifyOnly: true);
+        ReadSnapshotSections(input, engine, verifyOnly: true, lastSection);
+        return engine.Rules;
     }
 
     /// <summary>
@@ -251,7 +267,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     {
         try
         {
-            var entry = EntryReader.Read(bytes);
+            var entry = EntryReader.Read(bytes, IsLevel2Rc1);
             return entry.Term == term
                 ? entry
                 : throw new FormatException(
@@ -278,6 +294,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
             {
                 ClockRewindCount = entry.Rewinds,
                 Callers = entry.Callers,
+                IsLevel2Rc1 = IsLevel2Rc1,
             };
             effects.SetChangeTracking(_reportsStateChanges);
             _isConsistent = false;
@@ -349,7 +366,8 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
     // Reads all sections of a snapshot. Also validates their order, because checksums do not catch writer bugs such as
     // a duplicated section. New section kinds must therefore be added at the end.
-    private static (long Index, long Term) ReadSnapshotSections(Stream input, JobEngine engine, bool verifyOnly)
+    private static (long Index, long Term) ReadSnapshotSections(
+        Stream input, JobEngine engine, bool verifyOnly, EngineSection? lastSection = null)
     {
         SectionKind[] kinds =
             [HostSnapshot.HostSectionKind, .. EngineSnapshot.Sections.Select(HostSnapshot.GetSectionKind)];
@@ -372,14 +390,17 @@ public sealed class EngineHost : ILogApplier, IDisposable
                 }
                 else
                 {
-                    engine.ReadSnapshotSection((EngineSection)section.Id, reader.ReadBlock, verifyOnly);
+                    var id = (EngineSection)section.Id;
+                    engine.ReadSnapshotSection(id, reader.ReadBlock, verifyOnly, section.Version);
+                    if (id == lastSection)
+                    {
+                        break;
+                    }
                 }
             }
             catch (Exception e) when (e is not (InvalidDataException or IOException or OutOfMemoryException
-                or OperationCanceledException or UnsupportedFeatureLevelException))
+                or OperationCanceledException or UnsupportedFormatException))
             {
-                // Invalid content with a valid checksum indicates a bug in the snapshot writer. Report it as
-                // corruption, because an older checkpoint may still be readable.
                 throw new InvalidDataException(
                     $"Snapshot section '{section.Name}' cannot be decoded: {e.Message}", e);
             }
@@ -405,6 +426,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
         ReleaseSnapshot(_pinnedSnapshotId);
         _engine.Dispose();
         _engine = state.Engine;
+        _isLevel2Rc1 |= _engine.Rules == Rules.Rc1;
         _isConsistent = true;
         Digests.ResetAtIndex(state.AppliedIndex);
         Volatile.Write(ref _liveRunCount, _engine.Runs.LiveCount);

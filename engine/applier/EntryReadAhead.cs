@@ -19,14 +19,14 @@ internal sealed class EntryReadAhead(IJobStore store)
     public bool IsUseful(long appliedIndex) =>
         appliedIndex >= _lastReadIndex && store.DiskWaitCount != _lastDiskWaitCount;
 
-    public void Read(JobEngine engine, IEnumerable<(long Index, ReadOnlyMemory<byte> Bytes)> entries)
+    public void Read(JobEngine engine, IEnumerable<(long Index, ReadOnlyMemory<byte> Bytes)> entries, bool isLevel2Rc1)
     {
         _lastDiskWaitCount = store.DiskWaitCount;
         var (commands, items) = (new List<Command>(), 0);
         foreach (var (index, bytes) in entries.Take(MaxEntries))
         {
             _lastReadIndex = index;
-            foreach (var command in EntryReader.Read(bytes.ToArray()).Commands.Where(MayReadOldRecords))
+            foreach (var command in EntryReader.Read(bytes.ToArray(), isLevel2Rc1).Commands.Where(MayReadOldRecords))
             {
                 commands.Add(command);
                 items += command.CountItems();

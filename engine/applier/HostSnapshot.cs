@@ -39,7 +39,8 @@ public sealed class HostSnapshot : IDisposable
         writer.Write(HostSectionKind, content => content.Write(_indexAndTermBytes));
         foreach (var section in EngineSnapshot.Sections)
         {
-            writer.Write(GetSectionKind(section), content => _engineSnapshot.WriteSection(section, content));
+            var kind = GetSectionKind(section) with { Version = _engineSnapshot.GetSectionLabel(section) };
+            writer.Write(kind, content => _engineSnapshot.WriteSection(section, content));
         }
 
         writer.Finish();
@@ -47,5 +48,6 @@ public sealed class HostSnapshot : IDisposable
 
     public void Dispose() => _releaseSnapshot();
 
-    internal static SectionKind GetSectionKind(EngineSection section) => new((ushort)section, section.ToString(), 1);
+    internal static SectionKind GetSectionKind(EngineSection section) =>
+        new((ushort)section, section.ToString(), SectionVersions.GetNewest(section));
 }

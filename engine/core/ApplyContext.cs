@@ -24,13 +24,23 @@ internal sealed class ApplyContext : ISnapshotPart
     public HashKey HashKey { get; set; }
 
     /// <summary>The feature level in effect: see <see cref="FeatureLevels"/>.</summary>
-    public int FeatureLevel { get; set; }
+    public int FeatureLevel
+    {
+        get;
+        set => (field, Rules) = (value, RuleTable.Of(value, _isLevel2Rc1));
+    }
+
+    /// <summary>The rules of the feature level.</summary>
+    public Rules Rules { get; private set; }
 
     // A forward clock step larger than this starts a new era (see Era).
     private const long NewEraClockStepMs = 600_000;
 
     // The current log entry's timestamp.
     private long _entryTimestampMs;
+
+    // See EntryHeader.IsLevel2Rc1.
+    private bool _isLevel2Rc1;
 
     /// <summary>
     /// The highest log entry timestamp since the clock was last rewound, in ms since the cluster epoch.
@@ -108,6 +118,7 @@ internal sealed class ApplyContext : ISnapshotPart
         (LastAppliedIndex, LastAppliedTerm) = (header.Index, header.Term);
 
         // A new leader's first entries may still carry the previous feature level.
+        _isLevel2Rc1 = FeatureLevel < FeatureLevels.Version1 ? header.IsLevel2Rc1 : _isLevel2Rc1;
         FeatureLevel = Math.Max(FeatureLevel, header.FeatureLevel);
         ClockMs = header.ClockRewindCount == (byte)ClockRewindCount && !IsClusterPaused
             ? Math.Clamp(header.ClockMs, ClockMs, Limits.MaxDueMs)
@@ -172,7 +183,7 @@ internal sealed class ApplyContext : ISnapshotPart
         EpochUnixMs = fields.Serialize(EpochUnixMs);
         ClusterId = fields.Serialize(ClusterId);
         FeatureLevel = fields.Serialize(FeatureLevel);
-        UnsupportedFeatureLevelException.ThrowIfUnsupported(FeatureLevel);
+        UnsupportedFormatException.ThrowIfUnsupported(FeatureLevel);
         RequiresApiTokens = fields.Serialize(RequiresApiTokens);
         LastAppliedIndex = fields.Serialize(LastAppliedIndex);
         LastAppliedTerm = fields.Serialize(LastAppliedTerm);
@@ -187,7 +198,11 @@ internal sealed class ApplyContext : ISnapshotPart
         TermStartMs = fields.Serialize(TermStartMs);
         ResultsHash = fields.Serialize(ResultsHash);
         StateHash = fields.Serialize(StateHash);
-        if (FeatureLevel >= FeatureLevels.Version1 && fields.Serialize(MaintenancePause is not null))
+
+        // The section of 1.0.0-rc.1 ends here, and nothing else tells its snapshots from those of 1.0.0-rc.2.
+        _isLevel2Rc1 = fields.IsReading ? fields.IsAtEnd : _isLevel2Rc1;
+        Rules = RuleTable.Of(FeatureLevel, _isLevel2Rc1);
+        if (Rules.HasMaintenancePause && fields.Serialize(MaintenancePause is not null))
         {
             var (sinceMs, note) = MaintenancePause ?? new(0, "");
             MaintenancePause = new(fields.Serialize(sinceMs), fields.Serialize(note));

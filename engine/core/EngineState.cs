@@ -18,7 +18,7 @@ internal sealed class EngineState : IDisposable
         Undo = new UndoTable(Context, Queues);
         Pins = new PinTable(Context, Queues, Undo);
         Waits = new WaitTable(Context, Queues, Pins);
-        SavedStates = new SavedStateTable(Context, Queues, Waits);
+        SavedStates = new SavedStateTable(Context, Queues, Waits, Pins);
         Claims = new ClaimTable(Context, Queues, Waits);
         Precedence = new PrecedenceTable(Context);
         StateReserve = new ReservePool(Context, FamilyLimit.SavedStates, SavedStates.CountUsage);
@@ -76,7 +76,7 @@ internal sealed class EngineState : IDisposable
     /// <summary>Writes or reads one section of a snapshot. Sections must be read in order, into a new state.</summary>
     public void SerializeSection(EngineSection section, ref SnapshotFields fields)
     {
-        foreach (var part in ListParts(section))
+        foreach (var part in ListParts(section, fields.Version))
         {
             part.SerializeFields(ref fields);
         }
@@ -103,18 +103,18 @@ internal sealed class EngineState : IDisposable
         ChunkPool.Dispose();
     }
 
-    // The layout of a snapshot: every section and its parts, in order. The first section holds the feature level, which
-    // decides the parts of later sections.
-    private ISnapshotPart[] ListParts(EngineSection section) => (section, Context.FeatureLevel) switch
+    // The layout of a snapshot: every section and its parts, in order.
+    private ISnapshotPart[] ListParts(EngineSection section, ushort version) => (section, version) switch
     {
         (EngineSection.Cluster, _) => [Context],
         (EngineSection.Runs, _) => [Runs],
-        (EngineSection.Queues, < FeatureLevels.Version1) => [Queues],
+        (EngineSection.Queues, 1) => [Queues],
         (EngineSection.Queues, _) => [Queues, KeySettings],
         (EngineSection.Ready, _) => [ReadyRuns],
         (EngineSection.Leases, _) => [Leases],
         (EngineSection.History, _) => [History],
-        (EngineSection.Batches, < FeatureLevels.Version1) => [Batches],
+        (EngineSection.Batches, 1) => [Batches],
+        (EngineSection.Batches, 2) => [Batches, Waits, Pins, SavedStates],
 
         // The waits follow the batches, so that restoring a batch reports no change to them.
         (EngineSection.Batches, _) =>
@@ -124,7 +124,7 @@ internal sealed class EngineState : IDisposable
         (EngineSection.Schedules, _) => [Schedules],
         (EngineSection.Changes, _) => [ScheduleChanges],
         (EngineSection.Rewinds, _) => [ClockRewinder],
-        (EngineSection.BulkOperations, < FeatureLevels.Version1) => [BulkOperations],
+        (EngineSection.BulkOperations, 1) => [BulkOperations],
         (EngineSection.BulkOperations, _) => [BulkOperations, Undo],
         (EngineSection.Audit, _) => [AuditLog],
         (EngineSection.Alerts, _) => [Alerts],

@@ -37,9 +37,17 @@ public sealed partial class JobEngine
     /// Decodes the section but discards most data, to verify a snapshot with little memory. The engine cannot be used
     /// afterwards.
     /// </param>
-    public void ReadSnapshotSection(EngineSection section, Func<ReadOnlySpan<byte>> nextBlock, bool verifyOnly = false)
+    /// <param name="label">The version in the section's header; null for the one that goes with the rules.</param>
+    public void ReadSnapshotSection(
+        EngineSection section, Func<ReadOnlySpan<byte>> nextBlock, bool verifyOnly = false, ushort? label = null)
     {
-        var fields = new SnapshotFields(new SnapshotInput(nextBlock, verifyOnly));
+        Invariant.Holds(Rules.LabelsSectionVersions || label is null or 1);
+        var fields = new SnapshotFields(new SnapshotInput(nextBlock, verifyOnly))
+        {
+            Version = Rules.LabelsSectionVersions && label is { } stated
+                ? stated
+                : SectionVersions.GetVersion(section, Rules),
+        };
         State.SerializeSection(section, ref fields);
         Invariant.Holds(fields.IsAtEnd);
     }

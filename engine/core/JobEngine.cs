@@ -24,6 +24,7 @@ public sealed partial class JobEngine : IDisposable
     private readonly RecordPrefetcher _prefetcher;
     private readonly WaitHandler _waitHandler;
     private readonly AdmissionHandler _admission;
+    private readonly Rc1Migration _rc1Migration;
 
     public JobEngine(IJobStore store)
     {
@@ -40,7 +41,8 @@ public sealed partial class JobEngine : IDisposable
         _prefetcher = new RecordPrefetcher(entry, reads, runs, queues, leases, history);
         var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
-        _waitHandler = new WaitHandler(runs, waits, pins, transitions);
+        _waitHandler = new WaitHandler(entry, runs, waits, pins, transitions);
+        _rc1Migration = new Rc1Migration(waits, savedStates, transitions);
         _admission = new AdmissionHandler(
             entry, runs, queues, waits, savedStates, claims, precedence, state.StateReserve, state.ReferenceReserve,
             transitions);
@@ -55,8 +57,8 @@ public sealed partial class JobEngine : IDisposable
         var runFactory = new RunFactory(
             entry, reads, runs, queues, ready, waits, families, transitions, uniqueKeys, JobMutationHandler);
         SubmitHandler = new SubmitHandler(
-            entry, runs, queues, ready, history, scheduleRuns, batches, keyVersions, waits, families, claims,
-            _admission, lookup, uniqueKeys, runFactory);
+            entry, runs, queues, ready, history, scheduleRuns, batches, keyVersions, waits, savedStates, families,
+            claims, _admission, lookup, uniqueKeys, runFactory);
         ScheduleHandler = new ScheduleHandler(
             entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, firing);
         OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, state.TimeZones);
@@ -125,6 +127,9 @@ public sealed partial class JobEngine : IDisposable
     /// <summary>The feature level in effect: see <see cref="FeatureLevels"/>.</summary>
     public int FeatureLevel => _applyContext.FeatureLevel;
 
+    /// <summary>The rules in effect.</summary>
+    public Rules Rules => _applyContext.Rules;
+
     /// <summary>Whether callers must present an API token.</summary>
     public bool RequiresApiTokens => _applyContext.RequiresApiTokens;
 
@@ -173,7 +178,13 @@ public sealed partial class JobEngine : IDisposable
         Invariant.Holds(header.Term >= LastAppliedTerm);
         Invariant.Holds(results.Length == commands.Length);
 
+        var wasRc1 = Rules == Rules.Rc1;
         _applyContext.BeginEntry(in header, effects);
+        if (wasRc1 && Rules != Rules.Rc1)
+        {
+            _rc1Migration.Run();
+        }
+
         State.ChunkPool.Trim();
         State.Batches.RemoveExpired();
         State.KeyVersions.RemoveExpired();
@@ -307,7 +318,7 @@ public sealed partial class JobEngine : IDisposable
         }
 
         // The leader proposes no such command. A snapshot at this level could not hold its effects.
-        if (FeatureLevel < FeatureLevels.Version1 && command.MinFeatureLevel >= FeatureLevels.Version1)
+        if (command.MinFeatureLevel > Math.Max(FeatureLevel, FeatureLevels.Initial))
         {
             return Result.FromCode(ResultCode.OutOfBounds);
         }

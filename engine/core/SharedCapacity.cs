@@ -17,14 +17,17 @@ public static class SharedCapacity
     public static bool Allows(long limit, long inCluster, long inNamespace, long added = 1) =>
         added == 0 || inNamespace + added - 1 < CountFreeBeforeLast(limit, inCluster, added);
 
+    /// <summary>Like the other overload, for a limit that older rules did not share.</summary>
+    internal static bool Allows(Rules rules, long limit, long inCluster, long inNamespace) =>
+        Allows(limit, inCluster, rules.SharesLimitsFairly ? inNamespace : 0);
+
     /// <summary>
-    /// Like <see cref="Allows"/>, but shares only the last tenth of the limit, so that a lone namespace gets the rest.
-    /// Feature level 1 shares nothing.
+    /// Like <see cref="Allows(long, long, long, long)"/>, but shares only the last tenth of the limit, so that a lone
+    /// namespace gets the rest.
     /// </summary>
-    internal static bool AllowsWithReserve(
-        int featureLevel, long limit, long inCluster, long inNamespace, long added = 1) =>
+    internal static bool AllowsWithReserve(Rules rules, long limit, long inCluster, long inNamespace, long added = 1) =>
         CountFreeBeforeLast(limit, inCluster, added)
-            > (featureLevel >= FeatureLevels.Version1 ? Math.Min(inNamespace + added - 1, limit / ReserveDivisor) : 0);
+            > (rules.SharesLimitsFairly ? Math.Min(inNamespace + added - 1, limit / ReserveDivisor) : 0);
 
     private static long CountFreeBeforeLast(long limit, long inCluster, long added) => limit - inCluster - (added - 1);
 }

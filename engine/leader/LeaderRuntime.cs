@@ -532,7 +532,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             part.OnTermStarted(in start);
         }
 
-        _proposalLanes.StartProposing(start.FeatureLevel);
+        _proposalLanes.StartProposing(start.FeatureLevel, _engineHost.Read(static engine => engine.Rules));
         _servingSignal.TrySetResult();
         Log.Serving(_logger, Term);
     }

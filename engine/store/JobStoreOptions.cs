@@ -26,7 +26,7 @@ public sealed record JobStoreOptions
 
     private const long MinIndexBytes = 4 << 20;
 
-    /// <summary>Gives a 64 MB index, the largest that version 0.1 does not shrink after a rollback.</summary>
+    /// <summary>Gives a 64 MB index.</summary>
     public const long DefaultExpectedJobs = 5_000_000;
 
     /// <summary>

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Text;
+using Sched.Engine;
 using Sched.Store.Disk;
 
 namespace Sched.Raft;
@@ -72,7 +73,7 @@ internal sealed record CheckpointManifest(
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()), Encoding.UTF8);
         if (reader.ReadInt32() is var version && version != FileFormatVersion)
         {
-            throw new IOException(
+            throw new UnsupportedFormatException(
                 $"{subject} has version {version}, but this build reads version {FileFormatVersion}.");
         }
 

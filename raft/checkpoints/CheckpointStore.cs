@@ -216,26 +216,31 @@ internal sealed partial class CheckpointStore
                 + "Replace this node.", error);
         }
 
-        // Update the CURRENT file first, because opening the older checkpoint modifies files that the newer checkpoint
-        // depends on.
+        // CURRENT changes after everything has been read that can be read without writing. It must change before the
+        // parts are opened, because that modifies files that the newer checkpoint depends on.
         var older = new CurrentCheckpoints(current.Previous, current.Previous);
-        older.Write(_currentFilePath);
-        Log.FellBack(_logger, current.Latest.Index, current.Previous.Index, error);
-        if (!TryLoad(older.Latest, out error))
+        if (!TryLoad(older.Latest, out var olderError, Commit))
         {
             throw new InvalidDataException(
-                $"Both checkpoints, {current.Latest.Index} and {current.Previous.Index}, are corrupt: {error?.Message} "
-                + "Replace this node.", error);
+                $"Both checkpoints, {current.Latest.Index} and {current.Previous.Index}, are corrupt: "
+                + $"{olderError?.Message} Replace this node.", olderError);
         }
 
         return older;
+
+        void Commit()
+        {
+            older.Write(_currentFilePath);
+            Log.FellBack(_logger, current.Latest.Index, current.Previous.Index, error);
+        }
     }
 
-    private bool TryLoad(CheckpointId checkpoint, out Exception? error)
+    private bool TryLoad(CheckpointId checkpoint, out Exception? error, Action? beforeWrite = null)
     {
         error = null;
         if (checkpoint.IsNone)
         {
+            beforeWrite?.Invoke();
             foreach (var part in _parts)
             {
                 part.LoadState(null, null);
@@ -245,19 +250,15 @@ internal sealed partial class CheckpointStore
         }
 
         CheckpointManifest? manifest = null;
-        if (!TryRunIo(() => manifest = ReadVerifiedManifest(checkpoint), out error))
+        if (!TryRunIo(() => manifest = Prefetch(checkpoint, waits: beforeWrite is not null), out error))
         {
             return false;
         }
 
+        beforeWrite?.Invoke();
         return TryRunIo(
             () =>
             {
-                foreach (var part in _parts)
-                {
-                    part.PrefetchState(manifest!.GetPart(part), GetDirectory(checkpoint));
-                }
-
                 foreach (var part in _parts)
                 {
                     part.LoadState(manifest!.GetPart(part), GetDirectory(checkpoint));
@@ -266,6 +267,21 @@ internal sealed partial class CheckpointStore
                 _manifestsById[checkpoint] = manifest!;
             },
             out error);
+    }
+
+    private CheckpointManifest Prefetch(CheckpointId checkpoint, bool waits)
+    {
+        var manifest = ReadVerifiedManifest(checkpoint);
+        foreach (var part in _parts)
+        {
+            part.PrefetchState(manifest.GetPart(part), GetDirectory(checkpoint));
+            if (waits)
+            {
+                part.WaitForPrefetch();
+            }
+        }
+
+        return manifest;
     }
 
     private static bool TryRunIo(Action read, out Exception? error)

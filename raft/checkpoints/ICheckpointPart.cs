@@ -38,6 +38,11 @@ public interface ICheckpointPart
     {
     }
 
+    /// <summary>Waits for <see cref="PrefetchState"/>, and throws its error.</summary>
+    void WaitForPrefetch()
+    {
+    }
+
     /// <summary>
     /// Replaces the current state with the saved state; null means the empty state. Can be called again after a
     /// failure. It must not change the saved bytes, because their hashes are never computed again.

@@ -108,6 +108,10 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         (long Index, long Term, long? ClockMs) after, long lastIndex, int maxBytes) =>
         AppliedEntryReader.Read(_entries, after, lastIndex, maxBytes);
 
+    /// <summary>The first command entry after an index; null if there is none. Blocks on the disk.</summary>
+    public LogEntry? FindNextCommands(long index) =>
+        _entries.FindNextCommandsIndex(index) is > 0 and var next ? _entries.Read(next) : null;
+
     /// <summary>Removes the log entries covered by the given checkpoint.</summary>
     public void CompactThrough(CheckpointId checkpoint) => _entries.CompactThrough(checkpoint.Index, checkpoint.Term);
 

@@ -200,6 +200,10 @@ internal sealed class EntryLog : IDisposable
         return new LogEntry(slot.Kind, index, slot.Term, record.AsMemory(LogRecord.HeaderBytes, slot.PayloadLength));
     }
 
+    /// <summary>Finds the first command entry after an index. Returns 0 when there is none.</summary>
+    public long FindNextCommandsIndex(long index) =>
+        FindNextMatchingIndex(index, static (kind, _) => kind == RecordKind.Commands);
+
     /// <summary>Finds the first entry after an index whose kind and term match. Returns 0 when there is none.</summary>
     public long FindNextMatchingIndex(long index, Func<RecordKind, long, bool> matches)
     {

@@ -35,6 +35,20 @@ public static class OfflineLog
         }
     }
 
+    /// <summary>Passes on the bytes of each command entry that the log retains, in order. Read-only.</summary>
+    /// <exception cref="InvalidDataException">A file is corrupt or missing.</exception>
+    public static void ReadCommandEntries(string dataDirectory, Action<ReadOnlyMemory<byte>> read)
+    {
+        var directory = LogRecovery.GetLogDirectory(dataDirectory);
+        using var entries = Directory.Exists(directory)
+            ? new EntryLog(new LogDirectory(directory), new LogTestHooks().LogFileBytes)
+            : null;
+        for (var index = 0L; entries is not null && (index = entries.FindNextCommandsIndex(index)) > 0;)
+        {
+            read(entries.Read(index).Bytes);
+        }
+    }
+
     /// <summary>Verifies every entry against its hash. Read-only.</summary>
     /// <exception cref="InvalidDataException">A file is corrupt or missing.</exception>
     internal static void VerifyEntries(RaftOptions options)

@@ -6,7 +6,10 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class PeerAuthorizer(RaftOptions options, MemberListStore members)
 {
-    public PeerHello OwnHello => new(options.Peers.ClusterId ?? Guid.Empty, options.Self.NodeId, options.Self.Name);
+    public PeerHello OwnHello => new(options.Peers.ClusterId ?? Guid.Empty, options.Self.NodeId, options.Self.Name)
+    {
+        IsLevel2Rc1 = options.IsLevel2Rc1(),
+    };
 
     /// <summary>Returns the rejection message, shown on both sides; null if the node is accepted.</summary>
     /// <param name="peer">The node's greeting.</param>
@@ -32,6 +35,12 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberListStore member
             && options.Peers.IsTrustedLeaderWhileJoining(certificate))
             ? null
             : $"Node '{peer.Name}' is not in the member list of '{OwnHello.Name}'.";
+
+    /// <summary>Takes over what an accepted node says about the log. Returns an error if that is impossible.</summary>
+    public string? AdoptLevel2Rules(PeerHello peer) => !peer.IsLevel2Rc1 || options.TryAdoptLevel2Rc1()
+        ? null
+        : $"The data of node '{peer.Name}' was written by Sched 1.0.0-rc.1, and that of '{options.Self.Name}' by "
+            + "1.0.0-rc.2. Correct --written-by, or replace the node that has run the other release.";
 
     /// <summary>Returns an error if the responding node is not the expected member; otherwise null.</summary>
     public static string? ValidateDialedPeer(PeerHello peer, ClusterMember callee) =>

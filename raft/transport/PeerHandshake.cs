@@ -29,7 +29,7 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer authorizer, Tim
         }
 
         var peer = ParseAndValidateHello(hello, certificate);
-        return PeerAuthorizer.ValidateDialedPeer(peer, callee) is { } fault
+        return (PeerAuthorizer.ValidateDialedPeer(peer, callee) ?? authorizer.AdoptLevel2Rules(peer)) is { } fault
             ? throw new InvalidDataException(fault)
             : new AuthenticatedPeer(peer, certificate, frames);
     }
@@ -44,7 +44,7 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer authorizer, Tim
         try
         {
             var peer = ParseAndValidateHello(hello, certificate);
-            if (authorizer.ValidateIncomingPeer(peer, certificate) is { } fault)
+            if ((authorizer.ValidateIncomingPeer(peer, certificate) ?? authorizer.AdoptLevel2Rules(peer)) is { } fault)
             {
                 throw new InvalidDataException(fault);
             }

@@ -18,11 +18,20 @@ internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
     private const string HelloPrefix = "sched";
     private const string RejectionPrefix = "rejected";
 
+    // Replaces the format version if IsLevel2Rc1 is set, so that 1.0.0-rc.1 and 1.0.0-rc.2 reject the greeting.
+    private const int Rc1ClusterFormat = 1501;
+
+    /// <summary>
+    /// Whether feature level 2 means 1.0.0-rc.1 in the cluster. A member without such entries learns it from this.
+    /// </summary>
+    public bool IsLevel2Rc1 { get; init; }
+
     /// <summary>Encodes a rejection message with the given reason.</summary>
     public static byte[] EncodeRejection(string reason) => Encoding.UTF8.GetBytes($"{RejectionPrefix} {reason}");
 
     public byte[] ToBytes() => Encoding.UTF8.GetBytes(string.Create(
-        CultureInfo.InvariantCulture, $"{HelloPrefix} {FormatVersion.Current} {ClusterId} {NodeId} {Name}"));
+        CultureInfo.InvariantCulture,
+        $"{HelloPrefix} {(IsLevel2Rc1 ? Rc1ClusterFormat : FormatVersion.Current)} {ClusterId} {NodeId} {Name}"));
 
     /// <summary>Parses another node's greeting.</summary>
     /// <exception cref="InvalidDataException">
@@ -48,7 +57,7 @@ internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
             throw CreateCorruptError();
         }
 
-        if (number != FormatVersion.Current)
+        if (number is not (FormatVersion.Current or Rc1ClusterFormat))
         {
             throw new InvalidDataException($"One node uses format {number}, the other {FormatVersion.Current}. Run "
                 + "the same version of schedd on all nodes.");
@@ -57,7 +66,7 @@ internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
         return words is [_, _, var cluster, { Length: > 0 } nodeId, var name]
             && ClusterMember.IsValidName(nodeId) && ClusterMember.IsValidName(name)
             && Guid.TryParse(cluster, out var clusterId)
-            ? new PeerHello(clusterId, nodeId, name)
+            ? new PeerHello(clusterId, nodeId, name) { IsLevel2Rc1 = number == Rc1ClusterFormat }
             : throw CreateCorruptError();
     }
 

@@ -1,3 +1,5 @@
+using Sched.Engine;
+
 namespace Sched.Server.Commands;
 
 /// <summary>The exit codes that all commands share.</summary>
@@ -10,4 +12,8 @@ internal static class ExitCode
 
     /// <summary><c>schedd verify</c> has found a problem from which the node recovers when it starts.</summary>
     public const int Recoverable = 3;
+
+    /// <summary>The exit code of a command that an error has ended.</summary>
+    public static int Of(Exception error) =>
+        error is UnsupportedFormatException ? UnsupportedFormatException.ExitCode : Failed;
 }

@@ -92,7 +92,7 @@ internal static class ForceQuorum
     private static async Task<(byte[] Manifest, DateTimeOffset Last)> ReplayLogAndCheckpointAsync(
         DataDirectory directory)
     {
-        using var host = new EngineHost(new UnopenedStore());
+        using var host = new EngineHost(new UnopenedStore()) { IsLevel2Rc1 = directory.Level2Rules == Rules.Rc1 };
         using var store = new StoreCheckpointPart(directory.Path, new JobStoreOptions(), host, static _ => { });
         await using var raft = new RaftNode(
             StoppedNodeCommand.CreateRaftOptions(directory, host, [store, new EngineCheckpointPart(directory, host)]));

@@ -1,7 +1,8 @@
-using System.CommandLine;
+using Sched.Engine;
 using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
+using Command = System.CommandLine.Command;
 
 namespace Sched.Server.Commands;
 
@@ -93,9 +94,9 @@ internal static class NodeCommand
         try
         {
             return backup is null ? await NodeRunner.RunAsync(settings, raw, parentEnded)
-                : await RestoreCommand.TryRestoreAsync(backup, settings.DataDirectory, terminal, isInspection: true)
-                    ? await NodeRunner.RunAsync(DevSettings.ForOpenedBackup(settings), raw, parentEnded)
-                : ExitCode.Failed;
+                : await RestoreCommand.RestoreAsync(backup, settings.DataDirectory, terminal, isInspection: true)
+                    is not 0 and var code ? code
+                : await NodeRunner.RunAsync(DevSettings.ForOpenedBackup(settings), raw, parentEnded);
         }
         finally
         {
@@ -131,7 +132,8 @@ internal static class NodeCommand
             DataDirectory.EnsureOwnedByNode(settings.DataDirectory, settings.ClusterName, settings.Name);
             return true;
         }
-        catch (Exception e) when (e is DataDirectoryException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is DataDirectoryException or UnsupportedFormatException or IOException
+            or UnauthorizedAccessException)
         {
             errors.Add(e.Message);
             return false;

@@ -115,12 +115,7 @@ internal static class NodeRunner
         catch (Exception e) when ((isLastTry || !IsPortInUse(e)) && DescribeOperatorFixableError(e) is { } reason)
         {
             log.LogExitAndFlush(reason);
-            return e switch
-            {
-                DataDirectoryException { IsRetired: true } => NodeExit.RetiredCode,
-                UnsupportedFeatureLevelException => UnsupportedFeatureLevelException.ExitCode,
-                _ => ExitCode.Failed,
-            };
+            return e is DataDirectoryException { IsRetired: true } ? NodeExit.RetiredCode : ExitCode.Of(e);
         }
     }
 
@@ -135,7 +130,7 @@ internal static class NodeRunner
     // keeps its stack trace.
     private static string? DescribeOperatorFixableError(Exception error) => error switch
     {
-        DataDirectoryException or UnsupportedFeatureLevelException or InvalidDataException => error.Message,
+        DataDirectoryException or UnsupportedFormatException or InvalidDataException => error.Message,
         SocketException socket => $"Cannot listen on a port: {socket.Message}.",
         IOException or UnauthorizedAccessException => error.Message,
         _ => null,

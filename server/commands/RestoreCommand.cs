@@ -1,7 +1,9 @@
 using System.CommandLine;
+using Sched.Engine;
 using Sched.Server.Auth;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
+using Command = System.CommandLine.Command;
 
 namespace Sched.Server.Commands;
 
@@ -50,7 +52,7 @@ internal static class RestoreCommand
         var code = await DirectoryOwner.RunPreservingOwnerAsync(
             directory,
             terminal.Error,
-            async () => await TryRestoreAsync(target, directory, terminal) ? 0 : ExitCode.Failed);
+            () => RestoreAsync(target, directory, terminal));
         if (code != 0)
         {
             return code;
@@ -69,7 +71,8 @@ internal static class RestoreCommand
     /// <param name="directory">The new directory.</param>
     /// <param name="terminal">Receives the summary or the error message.</param>
     /// <param name="isInspection">Whether the backup is only opened for inspection, in a development node.</param>
-    public static async Task<bool> TryRestoreAsync(
+    /// <returns>The exit code.</returns>
+    public static async Task<int> RestoreAsync(
         RestoreTarget target, string directory, Terminal terminal, bool isInspection = false)
     {
         try
@@ -95,13 +98,13 @@ internal static class RestoreCommand
                     + $"socket: schedctl --socket {DevSettings.GetAdminSocketPath(directory)}");
             }
 
-            return true;
+            return 0;
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException
-            or DataDirectoryException)
+            or DataDirectoryException or UnsupportedFormatException)
         {
             await terminal.Error.WriteLineAsync($"schedd: {e.Message} Nothing was restored.");
-            return false;
+            return ExitCode.Of(e);
         }
     }
 }

@@ -36,29 +36,40 @@ internal static class StoppedNodeCommand
         {
             Arguments.CreateOption(
                 SettingKeys.DataDir, "DIR", "The data directory of a stopped node.", isRequired: true),
+            Arguments.CreateOption(SettingKeys.WrittenBy, "rc.1|rc.2", "The release that wrote it, if asked for."),
         };
-        command.SetAction((parsed, _) => RunOnDataDirectoryAsync(
-            Arguments.GetLastValue(parsed, SettingKeys.DataDir)!, directory => work(directory, parsed),
-            terminal.Error));
+        command.SetAction(
+            (parsed, _) => RunOnDataDirectoryAsync(parsed, directory => work(directory, parsed), terminal.Error));
         return command;
     }
 
     private static async Task<int> RunOnDataDirectoryAsync(
-        string path, Func<DataDirectory, Task<int>> work, TextWriter error)
+        ParseResult parsed, Func<DataDirectory, Task<int>> work, TextWriter error)
     {
+        string? mistake = null;
+        var path = Arguments.GetLastValue(parsed, SettingKeys.DataDir)!;
+        var writtenBy =
+            WrittenBySetting.Parse(Arguments.GetLastValue(parsed, SettingKeys.WrittenBy), text => mistake = text);
+        if (mistake is not null)
+        {
+            await error.WriteLineAsync($"schedd: {mistake}");
+            return ExitCode.UsageError;
+        }
+
         try
         {
             return await DirectoryOwner.RunPreservingOwnerAsync(path, error, async () =>
             {
                 using var directory = DataDirectory.OpenOffline(path);
+                FormatCheck.Run(directory, writtenBy);
                 return await work(directory);
             });
         }
-        catch (Exception e) when (e is DataDirectoryException or UnsupportedFeatureLevelException
+        catch (Exception e) when (e is DataDirectoryException or UnsupportedFormatException
             or InvalidDataException or IOException or UnauthorizedAccessException)
         {
             await error.WriteLineAsync($"schedd: {e.Message}");
-            return ExitCode.Failed;
+            return ExitCode.Of(e);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Grpc.Core;
+using Sched.Engine;
 using Sched.Raft;
 using Sched.Server.Peers;
 using Sched.Server.Platform;
@@ -460,7 +461,11 @@ internal sealed partial class Bootstrapper(
                 reports.Build(), cancellationToken: deadline.Token);
             if (peers.GetRejectionReason(report) is { } reason)
             {
-                throw new DataDirectoryException($"{reason} Node '{node.Settings.Name}' cannot start.");
+                // A member that was left out of an upgrade must not keep the others from starting, unless it leads.
+                var message = $"{reason} Node '{node.Settings.Name}' cannot start.";
+                return !PeerTable.IsTooOld(report) ? throw new DataDirectoryException(message)
+                    : report.IsLeader ? throw new UnsupportedFormatException(message)
+                    : null;
             }
 
             link.RecordReport(report);

@@ -96,7 +96,11 @@ internal sealed partial class PeerExchange(
         try
         {
             var report = await client.ExchangeAsync(reports.Build(), cancellationToken: timeout.Token);
-            if (peers.GetRejectionReason(report) is not null || report.Name != link.Member.Name)
+            if (PeerTable.IsTooOld(report))
+            {
+                RejectOldMember(link, report);
+            }
+            else if (peers.GetRejectionReason(report) is not null || report.Name != link.Member.Name)
             {
                 Log.UnexpectedNode(
                     _logger, link.Member.PeerEndPoint.ToString(), link.Member.Name, report.Name, report.Cluster);
@@ -135,6 +139,20 @@ internal sealed partial class PeerExchange(
         return false;
     }
 
+    // This node cannot tell under which rules an older leader writes, so it must not follow one.
+    private void RejectOldMember(PeerLink link, NodeReport report)
+    {
+        var why = peers.GetRejectionReason(report)!;
+        if (report.IsLeader && link.IsReportFromMember(report))
+        {
+            exit.ExitForUpgrade(why);
+        }
+        else if (_lastRejectionByPeer.GetValueOrDefault(link) != why)
+        {
+            Log.TooOld(_logger, _lastRejectionByPeer[link] = why);
+        }
+    }
+
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Information, "Node {Name} at {Address} is reachable.")]
@@ -151,5 +169,8 @@ internal sealed partial class PeerExchange(
 
         [LoggerMessage(4, LogLevel.Error, "Node {Name} rejected this node: {Why}")]
         public static partial void Rejected(ILogger logger, string name, string why);
+
+        [LoggerMessage(5, LogLevel.Error, "{Why}")]
+        public static partial void TooOld(ILogger logger, string why);
     }
 }

@@ -161,6 +161,10 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
         ? $"Node '{report.Name}' is not a member of the cluster of '{_settings.Name}'."
         : null);
 
+    /// <summary>Whether a node runs a release from which there is no rolling upgrade: 0.1 or 1.0.0-rc.1.</summary>
+    public static bool IsTooOld(NodeReport report) =>
+        report.Version.Split('+')[0] is "1.0.0-rc.1" or ['0', '.', ..];
+
     /// <summary>Why another node cannot be in the same cluster as this node; null if it can.</summary>
     public string? GetMismatchReason(NodeReport report)
     {
@@ -169,6 +173,12 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
             return $"Node '{report.Name}' has version {report.Version} and uses format {report.Format}, but "
                 + $"'{_settings.Name}' uses format {FormatVersion.Current}. Run the same version of schedd on all "
                 + "nodes.";
+        }
+
+        if (IsTooOld(report))
+        {
+            return $"Node '{report.Name}' runs Sched {report.Version}, which cannot share a cluster with this version. "
+                + "Stop all nodes, install the new version on each, and start them again.";
         }
 
         if (report.Cluster != _settings.ClusterName)

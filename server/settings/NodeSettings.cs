@@ -1,4 +1,5 @@
 using System.Net;
+using Sched.Engine;
 
 namespace Sched.Server.Settings;
 
@@ -59,6 +60,9 @@ internal sealed record NodeSettings
 
     /// <summary>Whether this node keeps the cluster from finalizing an upgrade automatically.</summary>
     public bool ManualFinalize { get; init; }
+
+    /// <summary>The rules of the release that wrote the directory at feature level 2; null if not given.</summary>
+    public Rules? WrittenBy { get; init; }
 
     /// <summary>True for a single node that has no peer address configured.</summary>
     public bool IsSingleNode { get; init; }

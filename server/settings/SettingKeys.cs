@@ -114,6 +114,13 @@ internal static class SettingKeys
     /// </summary>
     public const string ManualFinalize = "manual-finalize";
 
+    /// <summary>
+    /// 1.0.0-rc.1 and 1.0.0-rc.2 both have feature level 2. A node nearly always recognizes which of them wrote its
+    /// data. If it cannot, it exits with 72 and <see href="docs/operate/upgrade.md#fix-a-failed-upgrade">asks for this
+    /// setting</see>. It records the answer, so one start with it is enough.
+    /// </summary>
+    public const string WrittenBy = "written-by";
+
     public const string ClusterName = "cluster-name";
 
     /// <summary>Set it on all nodes or on none. It cannot be changed after the first start.</summary>
@@ -275,6 +282,7 @@ internal static class SettingKeys
         new(ResetWhenRemoved, "", null, "After removal from the cluster, empties the data directory and waits instead "
             + "of exiting."),
         new(ManualFinalize, "", null, "Finalizes an upgrade only on 'schedctl cluster finalize', not after 24 hours."),
+        new(WrittenBy, "rc.1|rc.2", null, "The release that wrote the data directory, if the node asks for it."),
         new(ClusterName, "NAME", "sched", "The cluster's name. Nodes of other clusters are rejected."),
         new(NoAuth, "", null, "Bootstraps a cluster without authentication, for demos and tests. Loopback only."),
         new(AdminSocketPath, "PATH", "DATA/admin.sock",

@@ -58,6 +58,7 @@ internal sealed class SettingsValidator(RawSettings raw)
             JoinAddress = ReadJoinAddress(),
             AutoReplaceMembers = raw.IsSwitchOn(SettingKeys.AutoReplace),
             ResetWhenRemoved = raw.IsSwitchOn(SettingKeys.ResetWhenRemoved),
+            WrittenBy = WrittenBySetting.Parse(raw.GetValue(SettingKeys.WrittenBy), raw.Errors.Add),
             ManualFinalize = raw.IsSwitchOn(SettingKeys.ManualFinalize),
             ApiCertificate = makesCertificate ? CertificateFiles.ForSelfIssued(data) : ReadApiCertificate(),
             IssuesOwnCertificate = makesCertificate,

@@ -2,8 +2,11 @@ using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using Sched.Engine;
 using Sched.Platform;
 using Sched.Raft;
+using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Store.Disk;
 using Sched.Wire.Format;
@@ -31,6 +34,8 @@ internal sealed class DataDirectory : IDisposable
 
     private readonly FileStream _lockFile;
 
+    // Orders the changes of the marker and its file.
+    private readonly Lock _markerLock = new();
     private NodeMarker _marker;
 
     /// <param name="IsRestored">
@@ -46,7 +51,19 @@ internal sealed class DataDirectory : IDisposable
         /// <inheritdoc cref="DataDirectory.HasFoundCluster"/>
         public bool HasFoundCluster { get; init; }
 
-        /// <summary>Covers the node's identity, for versions without <see cref="JsonFileHash"/>. Optional.</summary>
+        /// <inheritdoc cref="DataDirectory.LastVersion"/>
+        public string? Version { get; init; }
+
+        /// <inheritdoc cref="DataDirectory.Level2Rules"/>
+        [JsonConverter(typeof(JsonStringEnumConverter<Rules>))]
+        public Rules? Level2Rules { get; init; }
+
+        /// <inheritdoc cref="DataDirectory.HasFileHash"/>
+        [JsonIgnore]
+        public bool HasFileHash { get; init; }
+
+        /// <summary>Covers the node's identity in the files of 0.1 and 1.0.0-rc.1, which have no hash.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
         public string? Checksum { get; init; }
 
         public string ComputeChecksum() => Convert.ToHexStringLower(
@@ -60,6 +77,9 @@ internal sealed class DataDirectory : IDisposable
         /// <inheritdoc cref="DataDirectory.PreviousClusterId"/>
         public Guid? PreviousClusterId { get; init; }
     }
+
+    // The fields that every release has, whatever its format.
+    private sealed record MarkerFormat(int Format, string? Version = null);
 
     private DataDirectory(string path, NodeMarker firstStartMarker, FileStream lockFile)
     {
@@ -104,6 +124,22 @@ internal sealed class DataDirectory : IDisposable
     /// </summary>
     public Guid? PreviousClusterId => _marker.PreviousClusterId;
 
+    /// <summary>The version of schedd that last started here; null if it was older than 1.0.0-rc.3.</summary>
+    public string? LastVersion => _marker.Version;
+
+    /// <summary>Whether the node's identity was read from a file that 1.0.0-rc.2 or a later release wrote.</summary>
+    public bool HasFileHash => _marker.HasFileHash;
+
+    /// <summary>
+    /// The rules of this cluster's entries at feature level 2; null if they are not known, or not needed.
+    /// <see cref="RecordFormat"/> saves them.
+    /// </summary>
+    public Rules? Level2Rules
+    {
+        get => Volatile.Read(ref _marker).Level2Rules;
+        set => _marker = _marker with { Level2Rules = value };
+    }
+
     /// <summary>True if a node has joined or formed a cluster in this directory. The node may be running.</summary>
     public static bool HasCluster(string path) =>
         System.IO.Path.Combine(path, MarkerFileName) is var markerPath && File.Exists(markerPath)
@@ -143,7 +179,7 @@ internal sealed class DataDirectory : IDisposable
         var fullPath = System.IO.Path.GetFullPath(path);
         if (File.Exists(System.IO.Path.Combine(fullPath, MarkerFileName)) && TryOpenUnused(fullPath) is { } unused)
         {
-            unused.UpdateMarker(CreateRestoreMarker());
+            unused.UpdateMarker(static _ => CreateRestoreMarker());
             DeleteNodeState(fullPath);
             return unused;
         }
@@ -159,13 +195,13 @@ internal sealed class DataDirectory : IDisposable
     /// startup.
     /// </summary>
     public void MarkReadyToBootstrap(Guid clusterId) => UpdateMarker(
-        _marker with { ClusterId = clusterId, Retired = null, IsRemoved = false, IsRestored = true });
+        marker => marker with { ClusterId = clusterId, Retired = null, IsRemoved = false, IsRestored = true });
 
     /// <summary>Deletes everything, so that the directory can be used for another attempt.</summary>
     public void DeleteContents() => DeleteEntries(Path, ListEntryNames(Path));
 
     /// <summary>Records that this node has bootstrapped the restored cluster.</summary>
-    public void MarkBootstrapped() => UpdateMarker(_marker with { IsRestored = false });
+    public void MarkBootstrapped() => UpdateMarker(marker => marker with { IsRestored = false });
 
     /// <summary>Opens the directory of a node that is not running.</summary>
     public static DataDirectory OpenOffline(string path)
@@ -212,15 +248,38 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>Records this build's version and <see cref="Level2Rules"/>, unless they are on disk.</summary>
+    public void RecordFormat()
+    {
+        var saved = ReadMarker(System.IO.Path.Combine(Path, MarkerFileName));
+        if (saved.Version != BuildInfo.Version || saved.Level2Rules != Level2Rules)
+        {
+            UpdateMarker(marker => marker with { Version = BuildInfo.Version });
+        }
+    }
+
+    /// <summary>
+    /// Records a member's word that level 2 means 1.0.0-rc.1. Returns false if this node's data says otherwise.
+    /// </summary>
+    public bool TryRecordLevel2Rc1()
+    {
+        if (Level2Rules is null)
+        {
+            UpdateMarker(static marker => marker with { Level2Rules = Rules.Rc1 });
+        }
+
+        return Level2Rules == Rules.Rc1;
+    }
+
     /// <summary>Records the cluster to which this node belongs.</summary>
-    public void RecordClusterId(Guid clusterId) => UpdateMarker(_marker with { ClusterId = clusterId });
+    public void RecordClusterId(Guid clusterId) => UpdateMarker(marker => marker with { ClusterId = clusterId });
 
     /// <summary>Records why this directory must never be opened again.</summary>
     public void Retire(string why, bool isRemoved = false) =>
-        UpdateMarker(_marker with { Retired = why, IsRemoved = isRemoved });
+        UpdateMarker(marker => marker with { Retired = why, IsRemoved = isRemoved });
 
     /// <summary>Sets <see cref="PreviousClusterMembers"/>.</summary>
-    public void RecordPreviousClusterMembers(IEnumerable<ClusterMember> members) => UpdateMarker(_marker with
+    public void RecordPreviousClusterMembers(IEnumerable<ClusterMember> members) => UpdateMarker(marker => marker with
     {
         OldMembers =
             [.. members.Select(static member => $"{member.Name}={member.RaftEndPoint}:{member.PeerEndPoint.Port}")],
@@ -228,10 +287,10 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>Sets <see cref="PreviousClusterId"/>.</summary>
     public void RecordPreviousCluster(Guid clusterId) =>
-        UpdateMarker(_marker with { PreviousClusterId = clusterId });
+        UpdateMarker(marker => marker with { PreviousClusterId = clusterId });
 
     /// <summary>Sets <see cref="HasFoundCluster"/>.</summary>
-    public void RecordFoundCluster() => UpdateMarker(_marker with { HasFoundCluster = true });
+    public void RecordFoundCluster() => UpdateMarker(marker => marker with { HasFoundCluster = true });
 
     /// <summary>
     /// Throws if the state belongs to another cluster, which can happen if files were copied from another node.
@@ -254,10 +313,14 @@ internal sealed class DataDirectory : IDisposable
 
     public void Dispose() => _lockFile.Dispose();
 
-    private void UpdateMarker(NodeMarker firstStartMarker)
+    private void UpdateMarker(Func<NodeMarker, NodeMarker> change)
     {
-        WriteMarker(System.IO.Path.Combine(Path, MarkerFileName), firstStartMarker);
-        Volatile.Write(ref _marker, firstStartMarker);
+        lock (_markerLock)
+        {
+            var changed = change(_marker);
+            WriteMarker(System.IO.Path.Combine(Path, MarkerFileName), changed);
+            Volatile.Write(ref _marker, changed);
+        }
     }
 
     private static NodeMarker CreateRestoreMarker() => new(
@@ -302,6 +365,7 @@ internal sealed class DataDirectory : IDisposable
                 IsRemoved = false,
                 HasFoundCluster = true,
                 PreviousClusterId = null,
+                Level2Rules = null,
             });
         }
     }
@@ -397,15 +461,18 @@ internal sealed class DataDirectory : IDisposable
         try
         {
             var json = File.ReadAllBytes(path);
-            if (!JsonFileHash.IsWrong(json)
-                && JsonSerializer.Deserialize<NodeMarker>(json, MarkerJsonOptions) is { } marker
+            var format = JsonFileHash.IsWrong(json)
+                ? null
+                : JsonSerializer.Deserialize<MarkerFormat>(json, MarkerJsonOptions);
+            if (format is not null && FormatVersion.DescribeUnsupported(format.Format, 0, format.Version) is { } why)
+            {
+                throw new UnsupportedFormatException($"'{path}' {why} Nothing was changed.");
+            }
+
+            if (format is not null && JsonSerializer.Deserialize<NodeMarker>(json, MarkerJsonOptions) is { } marker
                 && (marker.Checksum is null || marker.Checksum == marker.ComputeChecksum()))
             {
-                return marker.Format == FormatVersion.Current
-                    ? marker
-                    : throw new DataDirectoryException($"'{path}' has format {marker.Format}, but this build uses "
-                        + $"format {FormatVersion.Current}. Run the version of schedd that created "
-                        + "it, or replace this node: schedctl cluster replace.");
+                return marker with { HasFileHash = JsonFileHash.IsPresent(json) };
             }
         }
         catch (JsonException)
@@ -426,7 +493,6 @@ internal sealed class DataDirectory : IDisposable
         return marker;
     }
 
-    private static void WriteMarker(string path, NodeMarker marker) => CheckedFile.WriteAtomically(
-        path,
-        JsonFileHash.Append(JsonSerializer.SerializeToUtf8Bytes(marker with { Checksum = marker.ComputeChecksum() })));
+    private static void WriteMarker(string path, NodeMarker marker) =>
+        CheckedFile.WriteAtomically(path, JsonFileHash.Append(JsonSerializer.SerializeToUtf8Bytes(marker)));
 }

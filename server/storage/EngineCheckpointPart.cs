@@ -71,6 +71,33 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
         return saved with { Files = [file] };
     }
 
+    /// <summary>Decodes a snapshot with little memory, and returns its rules; null for another part.</summary>
+    /// <param name="dataDirectory">The data directory.</param>
+    /// <param name="saved">A part of a checkpoint.</param>
+    /// <param name="version">The version of schedd that has last used the checkpoint; null if it is unknown.</param>
+    /// <exception cref="UnsupportedFormatException">The file is intact, but this build cannot decode it.</exception>
+    public static Rules? CheckFormat(string dataDirectory, PartManifest saved, string? version)
+    {
+        if (saved is not { Name: PartName, Files: [var snapshot] })
+        {
+            return null;
+        }
+
+        try
+        {
+            // An ordinary restart need not decode gigabytes twice.
+            using var host = new EngineHost(new UnopenedStore());
+            using var file = File.OpenRead(Path.Combine(dataDirectory, snapshot.Path));
+            return host.VerifySnapshot(file, version == BuildInfo.Version ? EngineSection.Cluster : null);
+        }
+        catch (InvalidDataException e)
+        {
+            snapshot.Verify(dataDirectory);
+            throw new UnsupportedFormatException(
+                $"'{snapshot.Path}' is intact, but this build cannot decode it. Use the version that wrote it.", e);
+        }
+    }
+
     // Called between entries, so the snapshot holds exactly the state at this index.
     public void CaptureState(long index) => _snapshot = host.TakeSnapshot();
 
@@ -98,6 +125,8 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
             return host.LoadState(file);
         });
     }
+
+    public void WaitForPrefetch() => _loadTask?.GetAwaiter().GetResult();
 
     public void LoadState(PartManifest? manifest, string? checkpointDirectory)
     {
@@ -177,7 +206,7 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
             using var file = ThrottledStream.OpenRead(path, bytesPerSecond, token);
             host.VerifySnapshot(file);
         }
-        catch (InvalidDataException e)
+        catch (Exception e) when (e is InvalidDataException or UnsupportedFormatException)
         {
             throw new InvalidDataException(
                 $"The new checkpoint was written but cannot be read: {e.Message} Older checkpoints are kept, and "

@@ -18,6 +18,8 @@ internal static class JsonFileHash
     /// <summary>Adds the property to a compact JSON object that is not empty.</summary>
     public static byte[] Append(ReadOnlySpan<byte> json) => [.. json[..^1], .. Start, .. Hash(json[..^1]), .. End];
 
+    public static bool IsPresent(ReadOnlySpan<byte> json) => json.IndexOf(Start) >= 0;
+
     /// <summary>True if the file was written with the property, and has changed since.</summary>
     public static bool IsWrong(ReadOnlySpan<byte> json)
     {

@@ -61,6 +61,9 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
         }
     }
 
+    /// <summary>Exits because this version cannot run in the cluster. The data directory stays usable.</summary>
+    public void ExitForUpgrade(string why) => exit(why, UnsupportedFormatException.ExitCode);
+
     /// <summary>
     /// Reverts to the last state on which this node agreed with its peers and exits, so that a different server version
     /// can replay the log from there.
@@ -70,7 +73,7 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
         try
         {
             raft.RevertOnNextStartup(lastMatchingIndex);
-            exit(why, UnsupportedFeatureLevelException.ExitCode);
+            ExitForUpgrade(why);
         }
         catch (InvalidDataException e)
         {

@@ -1,3 +1,4 @@
+using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Raft;
 using Sched.Server.Health;
@@ -78,6 +79,15 @@ internal sealed class StoreCheckpointPart(
         var rewritten = JobStore.Rewrite(directory, checkpoint);
         report("The store's write count was reset.");
         return saved with { Metadata = rewritten.ToBytes() };
+    }
+
+    /// <exception cref="UnsupportedFormatException">The store has a format that this build does not know.</exception>
+    public static void CheckFormat(PartManifest saved)
+    {
+        if (saved.Name == PartName)
+        {
+            StoreCheckpoint.FromBytes(saved.Metadata.Span);
+        }
     }
 
     /// <summary>Raises or resolves the alerts that depend on the outcome of a checkpoint.</summary>

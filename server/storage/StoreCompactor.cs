@@ -8,6 +8,7 @@ namespace Sched.Server.Storage;
 
 /// <summary>
 /// Compacts the store's log, rate-limited, once enough of it is garbage, and takes the checkpoints that free its space.
+/// The same checkpoints remove the entries of an earlier feature level from the Raft log.
 /// </summary>
 internal sealed partial class StoreCompactor(
     StoreCheckpointPart store, EngineHost host, Action<CorruptRecordException> corruptionFound, ILogger logger)
@@ -28,13 +29,16 @@ internal sealed partial class StoreCompactor(
     private long _logBytesAtLastCheck;
     private bool _wasDiskLow;
 
-    /// <summary>True while checkpoints are pending that will free disk space.</summary>
+    // The log has no entry below this feature level.
+    private int _minRetainedLevel;
+
+    /// <summary>True while checkpoints are pending that will free disk space or complete an upgrade.</summary>
     public bool NeedsCheckpoint => _checkpoints.IsPending;
 
     /// <param name="isDiskLow">True when the disk is almost full.</param>
     /// <param name="isOutOfSpace">True when the node must write nothing until space is freed.</param>
     /// <param name="log">Takes the checkpoints.</param>
-    public void Start(Func<bool> isDiskLow, Func<bool> isOutOfSpace, IClusterView log)
+    public void Start(Func<bool> isDiskLow, Func<bool> isOutOfSpace, RaftNode log)
     {
         _loop = new PeriodicTask(
             CheckInterval,
@@ -60,7 +64,7 @@ internal sealed partial class StoreCompactor(
         _compactionLock.Dispose();
     }
 
-    private async Task CompactAndCheckpointAsync(bool isDiskLow, IClusterView log, CancellationToken token)
+    private async Task CompactAndCheckpointAsync(bool isDiskLow, RaftNode log, CancellationToken token)
     {
         // Before the first entry, and during a checkpoint installation, the engine cannot tell which records are live.
         if (!host.Read(static engine => engine.IsBootstrapped))
@@ -76,6 +80,7 @@ internal sealed partial class StoreCompactor(
         }
 
         _wasDiskLow = isDiskLow;
+        RequestCheckpointsAfterUpgrade(log);
 
         // Compaction copies records before it frees space, so when space is low, take the pending checkpoints first.
         if (!(isDiskLow && _checkpoints.IsPending) && TryCompact(isDiskLow, token) is { } range)
@@ -91,7 +96,17 @@ internal sealed partial class StoreCompactor(
         }
     }
 
-    private async Task TakeCheckpointAsync(IClusterView log, CancellationToken token)
+    private void RequestCheckpointsAfterUpgrade(RaftNode log)
+    {
+        var level = host.Read(static engine => engine.FeatureLevel);
+        if (_minRetainedLevel < level && !_checkpoints.IsPending
+            && (_minRetainedLevel = log.FindOldestRetainedLevel() ?? level) < level)
+        {
+            _checkpoints.Request();
+        }
+    }
+
+    private async Task TakeCheckpointAsync(RaftNode log, CancellationToken token)
     {
         var (startedMs, latestIndex) = (Environment.TickCount64, default(long?));
         try

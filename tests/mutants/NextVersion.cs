@@ -13,8 +13,9 @@ internal static class NextVersion
 {
     public const string AssemblyFile = "Sched.Engine.dll";
 
-    private const string Latest = "public static int MaxSupported => Version1;";
-    private const string WithLevel = "public const int Next = Version1 + 1; public static int MaxSupported => Next;";
+    private const string Latest = "public static int MaxSupported => Version1Rc3;";
+    private const string WithLevel =
+        "public const int Next = Version1Rc3 + 1; public static int MaxSupported => Next;";
     private const string WithoutLevel = $"public const int Next = Initial; {Latest}";
 
     /// <summary>The root directory of the checkout.</summary>
@@ -22,7 +23,7 @@ internal static class NextVersion
 
     private static readonly Edit[] Edits =
     [
-        new("engine/core/FeatureLevels.cs", Latest, WithLevel),
+        new("engine/core/levels/FeatureLevels.cs", Latest, WithLevel),
         new(
             "engine/core/runs/RunTransitions.Return.cs",
             "row.Seq, row.AttemptCount, policy);",

@@ -15,6 +15,9 @@ internal ref struct ByteReader(ReadOnlyMemory<byte> bytes, string subject, int o
     private readonly ReadOnlySpan<byte> _span = bytes.Span;
     private int _position;
 
+    /// <summary>Whether commands have the layouts of 1.0.0-rc.1, which has two others under the same tags.</summary>
+    public bool IsRc1 { get; init; }
+
     public readonly int Left => _span.Length - _position;
 
     public byte ReadByte(string what) => Take(1, what)[0];

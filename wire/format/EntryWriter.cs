@@ -88,6 +88,13 @@ public sealed class EntryWriter
         }
     }
 
+    /// <summary>Replaces the feature level that <see cref="Begin"/> has written.</summary>
+    public void SetLevel(int level)
+    {
+        ThrowIfClosed();
+        BinaryPrimitives.WriteUInt16LittleEndian(_buffer.Patch(EntryLayout.LevelAt, sizeof(ushort)), (ushort)level);
+    }
+
     /// <summary>Completes the entry. The bytes are valid until the next <see cref="Begin"/>.</summary>
     public ReadOnlyMemory<byte> Finish()
     {

@@ -1,3 +1,5 @@
+using Sched.Engine;
+
 namespace Sched.Wire.Format;
 
 /// <summary>
@@ -8,4 +10,22 @@ namespace Sched.Wire.Format;
 public static class FormatVersion
 {
     public const int Current = 15;
+
+    /// <summary>Says why this build cannot read stored data, and which release can; null if it can.</summary>
+    /// <param name="format">The data's format version.</param>
+    /// <param name="level">Its feature level; 0 if it is not known yet.</param>
+    /// <param name="version">The version of schedd that wrote it; null if that was not recorded.</param>
+    /// <returns>The rest of a sentence that begins with the data's name.</returns>
+    public static string? DescribeUnsupported(int format, int level, string? version)
+    {
+        var writer = version is null ? "the build of schedd that wrote it" : $"schedd {version}";
+        return format < Current
+                ? $"has format {format}, which is older than the first release, 0.1. It needs {writer}."
+            : format > Current
+                ? $"has format {format}, but this build uses format {Current}. It needs {writer} or a later release."
+            : level > FeatureLevels.MaxSupported
+                ? $"has feature level {level}, but this build only supports up to level {FeatureLevels.MaxSupported}. "
+                    + $"It needs {writer} or a later release."
+            : null;
+    }
 }

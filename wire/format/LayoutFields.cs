@@ -21,6 +21,9 @@ internal ref struct LayoutFields
 
     private LayoutFields(ByteReader input) => _input = input;
 
+    /// <inheritdoc cref="ByteReader.IsRc1"/>
+    public readonly bool IsRc1 => _input.IsRc1;
+
     public static void Write<T>(IBufferWriter<byte> output, T value, FieldList<T> serialize)
     {
         var fields = new LayoutFields(output);

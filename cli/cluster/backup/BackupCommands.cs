@@ -65,6 +65,11 @@ internal static class BackupCommands
                     run(context, parsed.GetValue(path)!);
                     return ExitCodes.Ok;
                 }
+                catch (NotSupportedException e)
+                {
+                    return new ErrorReport(ExitCodes.UnsupportedFormat, "UNSUPPORTED_FORMAT", e.Message)
+                        .Write(environment.Error, context.Printer.IsJson);
+                }
                 catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
                 {
                     return new ErrorReport(ExitCodes.Rejected, "NO_BACKUP", e.Message)
@@ -89,6 +94,7 @@ internal static class BackupCommands
 
     private static void Verify(CommandContext context, string path)
     {
+        BackupFormatCheck.Run(path);
         if (Directory.Exists(path))
         {
             RepositoryCommands.Verify(context, path);
@@ -152,14 +158,6 @@ internal static class BackupCommands
         }
     }
 
-    /// <summary>The last minor version that can restore a backup: two after the version that wrote it.</summary>
-    /// <param name="version">A semantic version, such as <c>1.2.3-rc.1+27b8be95af</c>.</param>
-    /// <returns>A major and a minor version, such as <c>1.4</c>; empty if the version is invalid.</returns>
-    internal static string LastVersionFor(string version) =>
-        !Version.TryParse(version.Split('-', '+')[0], out var made) ? ""
-        : made.Major == 0 ? "1.1" // 1.0 directly follows 0.1.
-        : $"{made.Major}.{made.Minor + 2}";
-
     private static BackupHeader Check(string path)
     {
         using var backup = new BackupReader(path);
@@ -196,7 +194,6 @@ internal static class BackupCommands
                 ["unfinished_jobs"] = head.UnfinishedJobs,
                 ["bytes"] = bytes,
                 ["version"] = head.Version,
-                ["restorable_up_to"] = LastVersionFor(head.Version),
             });
         }
         else
@@ -204,8 +201,7 @@ internal static class BackupCommands
             context.Printer.Facts(
                 ("file", path), ("cluster", $"{head.Cluster} ({head.ClusterId})"), ("time", clock),
                 ("unfinished jobs", NumberText.Count(head.UnfinishedJobs)), ("size", ClusterOutput.Bytes(bytes)),
-                ("version", head.Version), ("restored by", $"versions up to {LastVersionFor(head.Version)}"),
-                ("excludes", "job output"));
+                ("version", head.Version), ("excludes", "job output"));
         }
     }
 }

@@ -24,7 +24,7 @@ internal static class AuditFields
         };
 
     public static ReadOnlySpan<byte> EncodeRow(AuditRow row) =>
-        SnapshotFields.EncodeList([row], EmptyRow, SerializeRow).Span;
+        SnapshotFields.EncodeList([row], EmptyRow, SerializeRow, version: 1).Span;
 
     private static AuditSetting SerializeSetting(ref SnapshotFields fields, AuditSetting setting) =>
         new(fields.Serialize(setting.Name), fields.Serialize(setting.Value));

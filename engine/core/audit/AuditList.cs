@@ -23,7 +23,7 @@ internal sealed class AuditList(ApplyContext entry, int maxRows)
     {
         if (_rows.Count == maxRows)
         {
-            RemoveAt(entry.FeatureLevel >= FeatureLevels.Version1 ? FindEvicted() : FindEvictedAtInitialLevel(row));
+            RemoveAt(entry.Rules.SharesLimitsFairly ? FindEvicted() : FindEvictedAtInitialLevel(row));
         }
 
         var group = GetGroup(row);

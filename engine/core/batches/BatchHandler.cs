@@ -119,7 +119,7 @@ internal sealed class BatchHandler(
             return Result.FromCode(capacity);
         }
 
-        if (entry.FeatureLevel >= FeatureLevels.Version1
+        if (entry.Rules.HasBatchQuota
             && batches.Index.CountInNamespace(ns.Number) >= ns.Quotas.MaxRetainedBatches)
         {
             return Result.FromCode(ResultCode.BatchQuota);

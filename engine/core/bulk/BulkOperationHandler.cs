@@ -171,7 +171,7 @@ internal sealed partial class BulkOperationHandler(
             || run.LastLeaseToken >= operation.NextFencingTokenAtStart);
 
     // Once time has been set back, a failure can have a later time than an operation that came after it.
-    private bool AreFailureTimesUsable => entry.FeatureLevel < FeatureLevels.Version1 || entry.ClockRewindCount == 0;
+    private bool AreFailureTimesUsable => !entry.Rules.IgnoresFailureTimesAfterRewind || entry.ClockRewindCount == 0;
 
     // Whether the operation's action was already applied to the run. A job that was moved or asked to stop can still
     // match the filter, so the search may return it again.
@@ -214,7 +214,7 @@ internal sealed partial class BulkOperationHandler(
     }
 
     private long? FindOrderedKeyOfDeadRun(long seq) =>
-        entry.FeatureLevel >= FeatureLevels.Version1 && !runs.IsLive(seq)
+        entry.Rules.KeepsKeyOrderInChanges && !runs.IsLive(seq)
         && history.TryFindOutcome(seq, out var outcome) && outcome.State.IsFinalFailure()
         && queues[outcome.QueueId].Ordering != KeyOrdering.None
         && lookup.GetJobRecord(seq).Spec.Key is { IsEmpty: false } key

@@ -14,7 +14,7 @@ internal sealed partial class BulkTable : ISnapshotPart
 
     // Writes or reads one bulk operation. Do not reorder the arguments or initializers, because their order defines the
     // serialized format.
-    private BulkView SerializeOperation(ref SnapshotFields fields, BulkView operation) =>
+    private static BulkView SerializeOperation(ref SnapshotFields fields, BulkView operation) =>
         new(fields.Serialize(operation.Number), SerializeCommand(ref fields, operation.StartCommand))
         {
             State = fields.Serialize(operation.State),
@@ -28,10 +28,8 @@ internal sealed partial class BulkTable : ISnapshotPart
             LastRunSeqAtStart = fields.Serialize(operation.LastRunSeqAtStart),
             LastOutcomeAtStart = fields.Serialize(operation.LastOutcomeAtStart),
             NextFencingTokenAtStart = fields.Serialize(operation.NextFencingTokenAtStart),
-            DeferredRuns = entry.FeatureLevel >= FeatureLevels.Version1 ? fields.Serialize(operation.DeferredRuns) : [],
-            Skips = entry.FeatureLevel >= FeatureLevels.Version1
-                ? fields.SerializeList([.. operation.Skips], default, SerializeSkip)
-                : [],
+            DeferredRuns = fields.Version >= 2 ? fields.Serialize(operation.DeferredRuns) : [],
+            Skips = fields.Version >= 2 ? fields.SerializeList([.. operation.Skips], default, SerializeSkip) : [],
         };
 
     private static StartBulkOperation SerializeCommand(ref SnapshotFields fields, StartBulkOperation start) => new(

@@ -74,7 +74,7 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
         : ResultCode.RevisionConflict;
 
     private bool HasCapacity(int countInNamespace) => countInNamespace < Limits.MaxCalendarsPerNamespace
-        && SharedCapacity.AllowsWithReserve(entry.FeatureLevel, Limits.MaxCalendars, Calendars.Count, countInNamespace);
+        && SharedCapacity.AllowsWithReserve(entry.Rules, Limits.MaxCalendars, Calendars.Count, countInNamespace);
 
     private CalendarView[] ListInNamespace(string ns) =>
         [.. Calendars.AllCalendars.Where(each => each.Namespace == ns)];

@@ -73,7 +73,7 @@ internal sealed class AdmissionHandler(
     {
         var (ns, need) = (queues.GetNamespace(claim.NamespaceNumber), claim.Need);
         return need.Jobs > 0 && !SharedCapacity.AllowsWithReserve(
-                entry.FeatureLevel, Limits.MaxLiveJobs, runs.LiveSeqs.Count, ns.LiveJobCount, need.Jobs)
+                entry.Rules, Limits.MaxLiveJobs, runs.LiveSeqs.Count, ns.LiveJobCount, need.Jobs)
                 ? FamilyLimit.ClusterJobs
             : ns.FindExceededChildMargin(need) is not FamilyLimit.None and var quota ? quota
             : LacksRow(claim) ? FamilyLimit.SavedStates

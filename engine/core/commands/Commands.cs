@@ -17,6 +17,12 @@ public readonly record struct EntryHeader(long Index, long Term, long ClockMs, i
 
     /// <summary>The caller of each command; null if none is known.</summary>
     public string[]? Callers { get; init; }
+
+    /// <summary>
+    /// Whether level 2 means the rules of 1.0.0-rc.1 in this cluster. The log does not say so. It matters only in the
+    /// entry that raises the cluster to level 2.
+    /// </summary>
+    public bool IsLevel2Rc1 { get; init; }
 }
 
 /// <summary>Bootstraps the cluster. The epoch is a UTC midnight, so that minutes, hours and days align.</summary>

@@ -22,7 +22,7 @@ internal sealed partial class RunHistory
     /// <summary>Records that a follow-up was rejected. It is not retried.</summary>
     public void RecordFollowUpRejection(in FollowUp followUp, ResultCode code, uint ns)
     {
-        var owner = entry.FeatureLevel >= FeatureLevels.Version1 ? ns : 0;
+        var owner = entry.Rules.SharesLimitsFairly ? ns : 0;
         _rejectedFollowUps.Add(new RejectedFollowUp(followUp, code, entry.SteadyMs, owner));
         if (_rejectedFollowUps.Count > MaxRejectedFollowUps)
         {

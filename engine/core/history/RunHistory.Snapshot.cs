@@ -23,13 +23,13 @@ internal sealed partial class RunHistory : ISnapshotPart
         fields.SerializeList(
             _rejectedFollowUps,
             new RejectedFollowUp(new FollowUp(0, 0, 0), default, 0, 0),
-            (ref fields, rejected) => new RejectedFollowUp(
+            static (ref fields, rejected) => new RejectedFollowUp(
                 new FollowUp(
                     fields.Serialize(rejected.FollowUp.ParentSeq), fields.Serialize(rejected.FollowUp.OutcomeNumber),
                     fields.Serialize(rejected.FollowUp.Kind)),
                 fields.Serialize(rejected.Code),
                 fields.Serialize(rejected.RejectedAtMs),
-                entry.FeatureLevel >= FeatureLevels.Version1 ? fields.Serialize(rejected.NamespaceNumber) : 0),
+                fields.Version >= 2 ? fields.Serialize(rejected.NamespaceNumber) : 0),
             _rejectedFollowUps.Add);
     }
 

@@ -7,9 +7,9 @@ internal static class AckTypeExtensions
     /// Whether the lease was lost rather than returned, so that its handler may have run. A missing start report proves
     /// nothing, because the report may have been lost too. Feature level 1 takes it as proof.
     /// </summary>
-    public static bool IsInDoubt(this AttemptOutcome outcome, int featureLevel) =>
+    public static bool IsInDoubt(this AttemptOutcome outcome, Rules rules) =>
         outcome is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut
-        || (outcome == AttemptOutcome.WorkerLostBeforeStart && featureLevel >= FeatureLevels.Version1);
+        || (outcome == AttemptOutcome.WorkerLostBeforeStart && rules.DoubtsEveryLostLease);
 
     public static bool IsRateLimited(this AckType ackType) =>
         ackType is AckType.KeyRateLimited or AckType.QueueRateLimited;

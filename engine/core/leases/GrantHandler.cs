@@ -158,9 +158,8 @@ internal sealed class GrantHandler(
         return _grantedRuns.Count;
     }
 
-    // At feature level 1, only timers enforce start deadlines.
     private long GetStartDeadlineMs(in Ticket ticket) =>
-        ticket.IsPlain || entry.FeatureLevel < FeatureLevels.Version1
+        ticket.IsPlain || !entry.Rules.ExpiresRunsAtGrant
             ? long.MaxValue
             : runs.StartDeadlines.GetDeadlineMs(in ticket);
 

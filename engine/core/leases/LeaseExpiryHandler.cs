@@ -154,10 +154,8 @@ internal sealed class LeaseExpiryHandler(
         }
     }
 
-    // At feature level 1, a job with one attempt needs a start report, unless it is at-most-once.
     private bool BecomesUnknown(RunPolicy policy, AttemptOutcome outcome) => policy.EffectiveMaxAttempts == 1
-        && (entry.FeatureLevel >= FeatureLevels.Version1
-            || policy.IsAtMostOnce || outcome == AttemptOutcome.WorkerLost);
+        && (entry.Rules.DoubtsEveryLostLease || policy.IsAtMostOnce || outcome == AttemptOutcome.WorkerLost);
 
     private void ExpireLeaseBlock(int block)
     {

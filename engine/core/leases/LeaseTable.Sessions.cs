@@ -80,7 +80,7 @@ internal sealed partial class LeaseTable
         }
 
         if (!SharedCapacity.AllowsWithReserve(
-            entry.FeatureLevel, Limits.MaxSessions, _sessionsByNumber.Count, ns.SessionCount))
+            entry.Rules, Limits.MaxSessions, _sessionsByNumber.Count, ns.SessionCount))
         {
             return Result.FromCode(ResultCode.TooManySessions);
         }
@@ -138,7 +138,7 @@ internal sealed partial class LeaseTable
 
         entry.Effects.ClosedSessions.Add(session.Number);
         WriteSessionRecord(session);
-        var ns = entry.FeatureLevel >= FeatureLevels.Version1 ? session.NamespaceNumber : 0;
+        var ns = entry.Rules.SharesLimitsFairly ? session.NamespaceNumber : 0;
         _closedSessions.Add(new ClosedSession(session.Id, session.Number, entry.SteadyMs, ns));
         while (_closedSessions.TryRemoveSurplus(entry.SteadyMs, out var removed))
         {

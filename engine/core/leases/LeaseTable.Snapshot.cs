@@ -36,12 +36,12 @@ internal sealed partial class LeaseTable : ISnapshotPart
     }
 
     // A session can outlast a newer session with its ID in another namespace. The ID then maps to neither.
-    private (ClosedSession, bool) SerializeClosedSession(
+    private static (ClosedSession, bool) SerializeClosedSession(
         ref SnapshotFields fields, (ClosedSession Session, bool IsNewest) item)
     {
         var (id, number, closedMs, ns) = item.Session;
         var session = new ClosedSession(fields.Serialize(id), fields.Serialize(number), fields.Serialize(closedMs), 0);
-        return entry.FeatureLevel >= FeatureLevels.Version1
+        return fields.Version >= 2
             ? (session with { NamespaceNumber = fields.Serialize(ns) }, fields.Serialize(item.IsNewest))
             : (session, true);
     }

@@ -163,7 +163,8 @@ internal sealed class QueueCommands(
         }
 
         // Dead jobs keep their waits and saved state, but nobody can requeue or delete them without the namespace.
-        if (!waits.TryRemoveAllInNamespace(ns.Number) || !families.TryRemoveAllInNamespace(ns.Number)
+        if ((entry.Rules.DropsWaitsWithNamespace
+                && !(waits.TryRemoveAllInNamespace(ns.Number) && families.TryRemoveAllInNamespace(ns.Number)))
             || !batches.TryRemoveAllInNamespace(ns.Number))
         {
             return Result.FromCode(ResultCode.Partial);

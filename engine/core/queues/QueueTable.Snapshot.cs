@@ -17,7 +17,7 @@ internal sealed partial class QueueTable : ISnapshotPart
         _dueCountsByMinute.SerializeFields(ref fields);
         _queueStats.SerializeFields(ref fields);
         _namespaceStats.SerializeFields(ref fields);
-        if (entry.FeatureLevel >= FeatureLevels.Version1)
+        if (fields.Version >= 2)
         {
             SerializeKeySettingLimits(ref fields);
         }

@@ -101,7 +101,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
     /// <summary>Like <see cref="CheckQueueQuota"/>, but changes nothing. Unpurged queues count.</summary>
     public ResultCode CheckQueueLimits(NamespaceState ns) =>
         !SharedCapacity.AllowsWithReserve(
-            entry.FeatureLevel, Limits.MaxQueues, Count - _freeQueueIds.Count, ns.QueueCount) ? ResultCode.TooManyQueues
+            entry.Rules, Limits.MaxQueues, Count - _freeQueueIds.Count, ns.QueueCount) ? ResultCode.TooManyQueues
         : ns.HasCapacityForQueue ? ResultCode.Done
         : ResultCode.QueueQuota;
 

@@ -356,7 +356,7 @@ internal sealed class RecordPrefetcher(
 
     private void FetchWithinBudget()
     {
-        var bytesLeft = entry.FeatureLevel >= FeatureLevels.Version1 ? Limits.MaxReadBytesPerEntry : long.MaxValue;
+        var bytesLeft = entry.Rules.HasByteBudgets ? Limits.MaxReadBytesPerEntry : long.MaxValue;
         for (_firstUnread = 0; _firstUnread < _chargedReads.Count && bytesLeft >= 0;)
         {
             var count = Math.Min(RecordsPerChunk, _chargedReads.Count - _firstUnread);

@@ -4,7 +4,7 @@ namespace Sched.Engine;
 /// Handles saves and suspensions. Unlike an ack, a save needs a lease that has not ended: the next attempt may already
 /// have received the state. Within a lease, the save's number decides, so a delayed save never replaces a later save.
 /// </summary>
-internal sealed class SaveHandler(
+internal sealed partial class SaveHandler(
     ApplyContext entry,
     RunTable runs,
     QueueTable queues,
@@ -53,6 +53,11 @@ internal sealed class SaveHandler(
         if (code != ResultCode.Done)
         {
             return Result.FromCode(code);
+        }
+
+        if (!entry.Rules.WaitsForCapacity)
+        {
+            return SaveOrReject(slot, save, row, targets);
         }
 
         if (!AdmitOrSuspend(slot, save, targets))

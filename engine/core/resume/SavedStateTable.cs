@@ -6,7 +6,8 @@ namespace Sched.Engine;
 /// A row for each run that was admitted to save state or submit children. The row stays while the run can run again:
 /// while it is live, or dead and retained.
 /// </summary>
-internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, WaitTable waits) : ISnapshotPart
+internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable queues, WaitTable waits, PinTable pins)
+    : ISnapshotPart
 {
     private readonly SortedSet<(uint Namespace, long Seq)> _seqsByNamespace = [];
 
@@ -45,6 +46,7 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
     /// <summary>Removes the row of a run that cannot run again, if it has one.</summary>
     public void Remove(long seq)
     {
+        ForgetUngroupedChildren(seq);
         if (Find(seq) is { } row)
         {
             _rowsBySeq = _rowsBySeq.Remove(seq);
@@ -69,6 +71,7 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
             return;
         }
 
+        ForgetUngroupedChildren(seq);
         waits.RemoveSuspension(seq);
         Put(new SavedStateView(seq, row.NamespaceNumber)
         {
@@ -83,7 +86,9 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
 
     private static KeyValuePair<long, SavedStateView> SerializeRow(
         ref SnapshotFields fields, KeyValuePair<long, SavedStateView> pair) =>
-        new(pair.Key, SavedStateView.Serialize(ref fields, pair.Value));
+        new(pair.Key, fields.Version == 2
+            ? SerializeWithoutGroups(ref fields, pair.Value)
+            : SavedStateView.Serialize(ref fields, pair.Value));
 
     private void Restore(SavedStateView row)
     {
@@ -93,7 +98,8 @@ internal sealed class SavedStateTable(ApplyContext entry, QueueTable queues, Wai
 
     private void AdjustTotals(SavedStateView row, int sign)
     {
-        entry.XorIntoStateHash(row.ComputeStateHash());
+        var counts = entry.Rules.HasChildGroups ? row.HashCounts() : HashCountsWithoutGroups(row);
+        entry.XorIntoStateHash(row.ComputeStateHash(counts));
         AdjustUsage(row, sign);
     }
 

@@ -65,13 +65,16 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
 
     internal long QuotaBytes => HasState ? Limits.MaxSavedStateBytes : 0;
 
+    /// <summary>The hash of everything but the last save.</summary>
+    internal ulong HashCounts() => HashMixer.CombineAll(
+        RunSeq, NamespaceNumber, Generation, SuspensionCount, EarlierFailureCount,
+        (long)HashMixer.CombineAll(Ancestors), GroupCount, ChildCount, HasChildren ? 1 : 0, AwaitedGroup,
+        UncaughtGroup);
+
     /// <summary>The row's contribution to the state digest.</summary>
-    internal ulong ComputeStateHash()
+    /// <param name="hash">The result of <see cref="HashCounts"/>.</param>
+    internal ulong ComputeStateHash(ulong hash)
     {
-        var hash = HashMixer.CombineAll(
-            RunSeq, NamespaceNumber, Generation, SuspensionCount, EarlierFailureCount,
-            (long)HashMixer.CombineAll(Ancestors), GroupCount, ChildCount, HasChildren ? 1 : 0, AwaitedGroup,
-            UncaughtGroup);
         if (!HasState)
         {
             return hash;

@@ -83,11 +83,13 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.InvalidState;
         }
 
-        var discardsState = startsOver && (savedStates.HasStateOrGroups(seq) || GetFamilyWait(seq) != FamilyWait.None);
+        var discardsState = startsOver
+            && (savedStates.Find(seq) is { HasStateOrGroups: true } or { ChildCount: > 0 }
+                || GetFamilyWait(seq) != FamilyWait.None);
         if (runs.TryGetSlot(seq, out var slot) && (runs[slot].FailureId > 0 || discardsState))
         {
             // A suspension whose targets have finished still lasts its minimum, even if the job starts over.
-            if (waits.GetRemainingMinimumMs(seq) is > 0 and var remainingMs)
+            if (entry.Rules.FencesStartOver && waits.GetRemainingMinimumMs(seq) is > 0 and var remainingMs)
             {
                 dueMs = Math.Max(dueMs, entry.ClockMs + remainingMs);
             }
@@ -96,7 +98,7 @@ internal sealed partial class JobMutationHandler(
             transitions.ClearFailure(slot);
             runs.RateLimitedRuns.Remove(seq);
             families.OnRequeued(seq, queues[runs[slot].QueueId].NamespaceNumber, startsOver);
-            if (startsOver)
+            if (startsOver && entry.Rules.FencesStartOver)
             {
                 // A late ack of the old handler must not finish the new start.
                 transitions.RevokeFencingToken(slot);
@@ -176,7 +178,7 @@ internal sealed partial class JobMutationHandler(
         var source = queues[
             runs.TryGetSlot(seq, out var existingSlot) ? runs[existingSlot].QueueId : lookup.GetJobRecord(seq).QueueId];
         if (source.Ordering != KeyOrdering.None && source.Name != queueName && ready.GetKeyHash(seq) != 0
-            && !isForced && entry.FeatureLevel >= FeatureLevels.Version1)
+            && !isForced && entry.Rules.KeepsKeyOrderInChanges)
         {
             return ResultCode.MoveBreaksOrder;
         }
@@ -309,6 +311,7 @@ internal sealed partial class JobMutationHandler(
         ref var changed = ref runs.EditRow(slot);
         changed.DueClockEra = GetDueClockEra(dueMs, isDelay);
         changed.FirstDueMs = isParked ? entry.ClockMs : changed.FirstDueMs;
+        transitions.EndIfUngroupedParent(seq);
         return ResultCode.Done;
     }
 
@@ -350,8 +353,8 @@ internal sealed partial class JobMutationHandler(
     // An outcome does not say whether a released lease had started. If its lease is already in the attempt history,
     // that lease was lost, and a late ack finished the run.
     private bool IsLastLeaseInDoubt(in OutcomeRecord outcome) =>
-        outcome.State == RunState.Unknown || outcome.AttemptOutcome.IsInDoubt(entry.FeatureLevel)
-        || (entry.FeatureLevel >= FeatureLevels.Version1
+        outcome.State == RunState.Unknown || outcome.AttemptOutcome.IsInDoubt(entry.Rules)
+        || (entry.Rules.DoubtsEveryLostLease
             && (outcome.AttemptOutcome == AttemptOutcome.Released
                 || (!outcome.FencingToken.IsNone && outcome.FencingToken == outcome.LastAttemptToken)));
 }

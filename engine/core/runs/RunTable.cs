@@ -320,9 +320,13 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         fields.Serialize(TimingWheel);
         StartDeadlines.SerializeFields(ref fields);
         KeyTakeovers.SerializeFields(ref fields);
-        if (_applyContext.FeatureLevel >= FeatureLevels.Version1)
+        if (fields.Version >= 2)
         {
             RateLimitedRuns.SerializeFields(ref fields);
+        }
+
+        if (fields.Version >= 3)
+        {
             LateRuns.SerializeFields(ref fields);
         }
     }

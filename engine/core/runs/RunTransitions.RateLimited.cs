@@ -22,7 +22,12 @@ internal sealed partial class RunTransitions
             return;
         }
 
-        if (!runs.RateLimitedRuns.CountAck(row.Seq, row.QueueId) || policy.EffectiveMaxAttempts == 1)
+        var usesAttempt = !runs.RateLimitedRuns.CountAck(row.Seq, row.QueueId) || policy.EffectiveMaxAttempts == 1;
+        if (usesAttempt && !entry.Rules.FailsChargedRateLimits)
+        {
+            ChargeRateLimitWithoutFailure(slot, in item, delayMs, isPaused);
+        }
+        else if (usesAttempt)
         {
             var backoffMs = RunBackoff.ComputeDelayMs(entry.HashKey, row.Seq, row.AttemptCount, policy);
             FailAttempt(slot, AttemptOutcome.RateLimited, Math.Max(delayMs, backoffMs), item.Detail, item.RunMs);

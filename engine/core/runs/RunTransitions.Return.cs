@@ -109,7 +109,7 @@ internal sealed partial class RunTransitions
         ref var changed = ref runs.EditRow(slot);
         changed.LastAttemptToken = changed.LeaseToken;
         changed.MayHaveStarted |= outcome is not (AttemptOutcome.Released or AttemptOutcome.Unsupported);
-        changed.HasLostLease |= outcome.IsInDoubt(entry.FeatureLevel);
+        changed.HasLostLease |= outcome.IsInDoubt(entry.Rules);
         changed.LostWorkerCount +=
             outcome == AttemptOutcome.WorkerLost && changed.LostWorkerCount < byte.MaxValue ? (byte)1 : (byte)0;
 

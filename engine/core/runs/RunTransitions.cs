@@ -267,6 +267,12 @@ internal sealed partial class RunTransitions(
     /// </summary>
     public void CancelNow(int slot)
     {
+        RevokeIfLeased(slot);
+        FinishRun(slot, RunState.Cancelled, default);
+    }
+
+    private void RevokeIfLeased(int slot)
+    {
         ref readonly var row = ref runs[slot];
         if (row.State == RunState.Leased)
         {
@@ -274,8 +280,6 @@ internal sealed partial class RunTransitions(
                 new LeaseNotice(row.SessionNumber, row.Seq, new FencingToken(row.LeaseToken), LeaseNoticeKind.Revoked));
             RevokeFencingToken(slot);
         }
-
-        FinishRun(slot, RunState.Cancelled, default);
     }
 
     private void WriteOutcome(in OutcomeRecord outcome) =>

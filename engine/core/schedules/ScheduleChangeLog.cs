@@ -282,7 +282,7 @@ internal sealed class ScheduleChangeLog(
 
         if (_rows.Count > Limits.MaxScheduleChangesPerCluster)
         {
-            var isShared = entry.FeatureLevel >= FeatureLevels.Version1;
+            var isShared = entry.Rules.SharesLimitsFairly;
             RemoveWithPredecessors(isShared ? _evictionOrder.Next.Slot : _oldestSlot);
         }
     }

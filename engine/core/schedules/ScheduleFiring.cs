@@ -188,7 +188,7 @@ internal sealed class ScheduleFiring(
         ref var row = ref schedules[slot];
         foreach (var old in waiting)
         {
-            var isPostponed = entry.ScheduleRunBytesLeft <= 0 && entry.FeatureLevel >= FeatureLevels.Version1;
+            var isPostponed = entry.ScheduleRunBytesLeft <= 0 && entry.Rules.HasByteBudgets;
             schedules.WaitingOccurrences.Add(ref row, isPostponed ? old : RewriteRun(in row, in old, in job));
         }
     }

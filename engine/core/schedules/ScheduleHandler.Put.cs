@@ -75,7 +75,7 @@ internal sealed partial class ScheduleHandler
         : spec.QuotaBytes - schedules.PeekRow(slot).DefinitionBytes;
 
     private bool HasClusterCapacity(NamespaceState ns, int count) => SharedCapacity.AllowsWithReserve(
-        entry.FeatureLevel, Limits.MaxSchedules, schedules.Count, ns.ScheduleCount, count);
+        entry.Rules, Limits.MaxSchedules, schedules.Count, ns.ScheduleCount, count);
 
     private long ComputeNameHash(NamespaceState ns, in ScheduleSpec spec) =>
         JobIds.ComputeKeyHash(entry.HashKey, ns.Number, spec.Name.Span);

@@ -284,7 +284,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
 
     // An orphan's outcome joins the list of its deleted schedule, which a new schedule with that name continues.
     private bool IsListedUnderName(long run, out long name) =>
-        schedules.OrphanRuns.TryGetNameHash(run, out name) && entry.FeatureLevel >= FeatureLevels.Version1;
+        schedules.OrphanRuns.TryGetNameHash(run, out name) && entry.Rules.ListsOrphanRunsByName;
 
     private void RecordOutcome(BatchState batch)
     {

@@ -11,16 +11,17 @@ public sealed class EngineSnapshot
 {
     private readonly List<IPinned> _pinnedTables;
     private readonly SnapshotPieces[] _piecesBySection;
+    private readonly Rules _rules;
 
     /// <param name="state">The state to capture.</param>
     /// <param name="pinned">Receives the tables that must be unpinned after the last use of the snapshot.</param>
     internal EngineSnapshot(EngineState state, List<IPinned> pinned)
     {
-        _pinnedTables = pinned;
+        (_pinnedTables, _rules) = (pinned, state.Context.Rules);
         _piecesBySection = Array.ConvertAll(Sections, section =>
         {
             var pieces = new SnapshotPieces();
-            var fields = new SnapshotFields(pieces, pinned);
+            var fields = new SnapshotFields(pieces, pinned) { Version = SectionVersions.GetVersion(section, _rules) };
             state.SerializeSection(section, ref fields);
             return pieces;
         });
@@ -31,6 +32,9 @@ public sealed class EngineSnapshot
 
     /// <summary>Bytes that the engine has copied so far to preserve this snapshot.</summary>
     public long CopyOnWriteBytes => _pinnedTables.Sum(static table => table.CopiedBytes);
+
+    /// <summary>The version to write into a section's header.</summary>
+    public ushort GetSectionLabel(EngineSection section) => SectionVersions.GetLabel(section, _rules);
 
     public long GetSectionLength(EngineSection section) => GetSectionPieces(section).Length;
 

@@ -27,6 +27,9 @@ internal ref struct SnapshotFields
 
     public SnapshotFields(SnapshotInput input) => _input = input;
 
+    /// <summary>The version of the section's layout: see <see cref="SectionVersions"/>.</summary>
+    public ushort Version { get; init; }
+
     [MemberNotNullWhen(false, nameof(_output))]
     public readonly bool IsReading => _output is null;
 
@@ -162,8 +165,8 @@ internal ref struct SnapshotFields
             return;
         }
 
-        T[] snapshot = [.. items];
-        var encoded = new Lazy<ReadOnlyMemory<byte>>(() => EncodeList(snapshot, placeholder, serialize));
+        var (snapshot, version) = (items.ToArray(), Version);
+        var encoded = new Lazy<ReadOnlyMemory<byte>>(() => EncodeList(snapshot, placeholder, serialize, version));
         _output.Add(() => encoded.Value.Length, writer => writer.Write(encoded.Value.Span));
     }
 
@@ -182,10 +185,11 @@ internal ref struct SnapshotFields
         }
 
         Serialize(items!.Count);
-        var length = new Lazy<long>(() => EncodeInParts(items, serialize).Sum(static part => part.Length));
+        var parts = EncodeInParts(items, serialize, Version);
+        var length = new Lazy<long>(() => parts.Sum(static part => part.Length));
         _output.Add(() => length.Value, writer =>
         {
-            foreach (var part in EncodeInParts(items, serialize))
+            foreach (var part in parts)
             {
                 part.WriteTo(writer);
             }
@@ -265,20 +269,22 @@ internal ref struct SnapshotFields
     }
 
     /// <summary>Encodes a list in snapshot format.</summary>
-    public static ReadOnlyMemory<byte> EncodeList<T>(T[] items, T placeholder, ItemSerializer<T> serialize)
+    public static ReadOnlyMemory<byte> EncodeList<T>(
+        T[] items, T placeholder, ItemSerializer<T> serialize, ushort version)
     {
         var (pieces, output) = (new SnapshotPieces(), new ArrayBufferWriter<byte>());
-        var fields = new SnapshotFields(pieces, []);
+        var fields = new SnapshotFields(pieces, []) { Version = version };
         fields.SerializeList(items, placeholder, serialize);
         pieces.WriteTo(output);
         return output.WrittenMemory;
     }
 
-    private static IEnumerable<SnapshotPieces> EncodeInParts<T>(IEnumerable<T> items, ItemSerializer<T> serialize) =>
+    private static IEnumerable<SnapshotPieces> EncodeInParts<T>(
+        IEnumerable<T> items, ItemSerializer<T> serialize, ushort version) =>
         items.Chunk(ItemsPerEncodedPart).Select(part =>
         {
             var pieces = new SnapshotPieces();
-            var fields = new SnapshotFields(pieces, []);
+            var fields = new SnapshotFields(pieces, []) { Version = version };
             foreach (var item in part)
             {
                 serialize(ref fields, item);

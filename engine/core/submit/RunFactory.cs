@@ -113,8 +113,7 @@ internal sealed class RunFactory(
     /// </summary>
     public void ExpireIfTooLate(in ItemResult result)
     {
-        if (entry.FeatureLevel >= FeatureLevels.Version1
-            && result.Code == ResultCode.Done && result.DueMs < entry.ClockMs)
+        if (entry.Rules.ExpiresLateArrivals && result.Code == ResultCode.Done && result.DueMs < entry.ClockMs)
         {
             transitions.ExpireIfTooLate(result.RunSeq);
         }
@@ -209,7 +208,7 @@ internal sealed class RunFactory(
     // has no reliable time.
     private bool IsLateArrival(in JobRecord job) =>
         job.DueMs > 0 && job.DueMs < job.SubmittedMs && job.Spec.StartDeadlineMs > 0
-        && entry.FeatureLevel >= FeatureLevels.Version1 && !entry.IsClusterPaused;
+        && entry.Rules.ExpiresLateArrivals && !entry.IsClusterPaused;
 
     // Only the start deadline counts from the due time. The run's age and its place in its queue count from now.
     private void ShortenStartDeadline(int slot, in JobRecord job)

@@ -31,7 +31,7 @@ internal sealed partial class SubmitHandler
 
     // No job of a block is due before the block's due time.
     private bool MayExpireOnArrival(JobBlock jobs) =>
-        entry.FeatureLevel >= FeatureLevels.Version1 && !jobs.DueIsDelay && jobs.SharedSpec.StartDeadlineMs > 0
+        entry.Rules.ExpiresLateArrivals && !jobs.DueIsDelay && jobs.SharedSpec.StartDeadlineMs > 0
         && jobs.DueMs <= entry.ClockMs - jobs.SharedSpec.StartDeadlineMs;
 
     private bool HasCapacityFor(NamespaceState ns, JobBlock jobs)

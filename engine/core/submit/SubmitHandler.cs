@@ -14,6 +14,7 @@ internal sealed partial class SubmitHandler(
     BatchTable batches,
     VersionTable keyVersions,
     WaitTable waits,
+    SavedStateTable savedStates,
     FamilyTable families,
     ClaimTable claims,
     AdmissionHandler admission,
@@ -89,6 +90,11 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.NamespaceNotFound);
         }
 
+        if (request.Child is not null && !entry.Rules.HasChildGroups)
+        {
+            return SubmitUngroupedChild(ns, in request, queueName, earlierRejection);
+        }
+
         if (!CommandBounds.IsValid(in request))
         {
             return new ItemResult(ResultCode.OutOfBounds);
@@ -151,7 +157,8 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(targetCode);
         }
 
-        if (batch is not null && IsBehindWaiterOfBatch(ns, in request, queueName, batch))
+        if (batch is not null && entry.Rules.RejectsCyclesThroughOrderedKeys
+            && IsBehindWaiterOfBatch(ns, in request, queueName, batch))
         {
             return new ItemResult(ResultCode.WaitCycle);
         }
@@ -191,7 +198,7 @@ internal sealed partial class SubmitHandler(
         }
 
         // A leased job that loses its key is replaced too, as soon as it returns to its queue.
-        var replaced = claim.IsKeyTakenByForce && entry.FeatureLevel >= FeatureLevels.Version1
+        var replaced = claim.IsKeyTakenByForce && entry.Rules.ProtectsLeasedKeyHolders
             ? claim.LeasedHolderSeq
             : claim.ReplacedJobSeq;
         if (replaced > 0 && IsBatchProtected(batches.FindByJob(replaced), request.SourceFollowUp))
@@ -213,7 +220,7 @@ internal sealed partial class SubmitHandler(
         }
 
         // A follow-up was accepted with its predecessor, and nobody could submit it again after a rejection.
-        var ignoreLimit = request.SourceFollowUp is not null && entry.FeatureLevel >= FeatureLevels.Version1;
+        var ignoreLimit = request.SourceFollowUp is not null && entry.Rules.ExemptsFollowUpsFromPolicyLimit;
         var policy = -1;
         if (request.Spec.Policy is { } requested
             && !runs.Policies.TryInternPolicy(ns.Number, requested, out policy, ignoreLimit))
@@ -260,10 +267,11 @@ internal sealed partial class SubmitHandler(
 
     // A job takes over the quota of the job that it replaces. That job has a unique key, and therefore an options row.
     private ResultCode CheckQuotas(
-        NamespaceState ns, in NewJob request, in VersionStamp version, long replaced, TargetView[] targets)
+        NamespaceState ns, in NewJob request, in VersionStamp version, long replaced, TargetView[] targets,
+        long extraBytes = 0)
     {
         var bytes = (1L << request.Spec.SizeBytesLog2) + (targets.Length > 0 ? waits.GetQuotaBytes(targets) : 0)
-            + (keyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
+            + extraBytes + (keyVersions.NeedsNewRow(in version) ? Limits.QuotaBytesPerVersion : 0);
         var code = !HasClusterCapacity(ns, 1) ? ResultCode.TooManyJobs
             : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)
                 ? ns.CheckChangeQuotas(
@@ -273,7 +281,7 @@ internal sealed partial class SubmitHandler(
     }
 
     private bool HasClusterCapacity(NamespaceState ns, int jobs) => SharedCapacity.AllowsWithReserve(
-        entry.FeatureLevel, Limits.MaxLiveJobs, runs.LiveSeqs.Count, ns.LiveJobCount, jobs);
+        entry.Rules, Limits.MaxLiveJobs, runs.LiveSeqs.Count, ns.LiveJobCount, jobs);
 
     private VersionStamp GetVersionStamp(NamespaceState ns, in NewJob request) =>
         request.Spec.Unique is { } rule

@@ -10,7 +10,7 @@ public static class SubmitOrder
     public static bool IsLimitRejection(ResultCode code) => code
         is ResultCode.JobQuota or ResultCode.PayloadQuota or ResultCode.SubmitQuota or ResultCode.VersionQuota
         or ResultCode.QueueQuota or ResultCode.TooManyJobs or ResultCode.TooManyPolicies or ResultCode.TooManyQueues
-        or ResultCode.TooManyWaitReferences;
+        or ResultCode.TooManyWaitReferences or Rc1Limits.TooManySavedStates;
 
     /// <summary>Returns the rejection of the last job that a job must not overtake, or Done if there is none.</summary>
     /// <param name="submit">The request.</param>

@@ -7,8 +7,8 @@ namespace Sched.Engine;
 /// transition starts another, and it reads no records. It is a timed part only so that the leader keeps proposing
 /// entries while work is left.
 /// </summary>
-internal sealed class WaitHandler(RunTable runs, WaitTable waits, PinTable pins, RunTransitions transitions)
-    : ITimedPart
+internal sealed class WaitHandler(
+    ApplyContext entry, RunTable runs, WaitTable waits, PinTable pins, RunTransitions transitions) : ITimedPart
 {
     // Leftover work would postpone a rewind. Events and pins hold no cluster times, so they need not.
     public bool HasLeftoverWork => false;
@@ -58,7 +58,7 @@ internal sealed class WaitHandler(RunTable runs, WaitTable waits, PinTable pins,
     }
 
     // The engine does not know a dependency's ID, so the reason refers to its position in the request.
-    private static byte[] FormatReason(TargetView dependency, int position)
+    private byte[] FormatReason(TargetView dependency, int position)
     {
         var name = dependency.Target.IsBatch ? $"batch '{dependency.BatchName}'" : $"after.jobs[{position}]";
         var outcome = dependency.Status switch
@@ -69,6 +69,7 @@ internal sealed class WaitHandler(RunTable runs, WaitTable waits, PinTable pins,
             TargetStatus.Gone => "failed and is no longer retained",
             _ => "failed",
         };
-        return Encoding.UTF8.GetBytes($"Its dependency {name} {outcome}.");
+        var noun = entry.Rules.NamesDependencies ? "dependency" : "parent";
+        return Encoding.UTF8.GetBytes($"Its {noun} {name} {outcome}.");
     }
 }

@@ -37,6 +37,12 @@ internal sealed partial class WaitTable
             return;
         }
 
+        if (!entry.Rules.HasEventQueuePerNamespace)
+        {
+            AddEvent(new TargetEvent(SingleQueue, ++_lastEventNumber, target, status, 0, _lastNumber));
+            return;
+        }
+
         // A requeue ends no wait, so the waits need not see it once it is outdated. A failure may end them.
         var last = FindLastMergeableEvent(target);
         if (last.Status == TargetStatus.Pending)

@@ -8,6 +8,12 @@ internal sealed partial class WaitTable : ISnapshotPart
         _lastNumber = fields.Serialize(_lastNumber);
         fields.SerializeImmutable<KeyValuePair<long, WaitView>>(
             _waitsByNumber, new(0, new WaitView(0, 0, 0, default, [])), SerializeWait, read => Store(null, read.Value));
+        if (fields.Version == 2)
+        {
+            SerializeSingleQueue(ref fields);
+            return;
+        }
+
         _lastEventNumber = fields.Serialize(_lastEventNumber);
         _lastServedNamespace = fields.Serialize(_lastServedNamespace);
         fields.SerializeImmutable<TargetEvent>(_events, default, SerializeEvent, AddEvent);

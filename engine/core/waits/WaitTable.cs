@@ -72,7 +72,9 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     public bool HasCapacityFor(uint ns, TargetView[] targets)
     {
         var (inCluster, inNamespace) = CountUsage(ns);
-        return SharedCapacity.Allows(Limits.MaxWaitReferences, inCluster, inNamespace, CountReferences(targets));
+        return entry.Rules.SharesLimitsFairly
+            ? SharedCapacity.Allows(Limits.MaxWaitReferences, inCluster, inNamespace, CountReferences(targets))
+            : Rc1Limits.AllowsReferences(this, queues.GetNamespace(ns), CountReferences(targets));
     }
 
     /// <summary>
@@ -105,8 +107,9 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
         if (!wait.HasEnded && WaitRules.MustEnd(wait))
         {
             var finished = Array.Find(targets, static each => each.Status != TargetStatus.Pending);
+            var queue = entry.Rules.HasEventQueuePerNamespace ? ns : SingleQueue;
             AddEvent(
-                new TargetEvent(ns, ++_lastEventNumber, finished.Target, finished.Status, wait.Number, wait.Number));
+                new TargetEvent(queue, ++_lastEventNumber, finished.Target, finished.Status, wait.Number, wait.Number));
         }
     }
 

@@ -32,6 +32,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private ulong _lastProposalId;
     private long _term = -1;
     private int _featureLevel;
+    private bool _hasRc1Rules;
     private bool _isServing;
     private bool _isPaused;
     private bool _isFlushScheduled;
@@ -77,11 +78,11 @@ internal sealed partial class ProposalLanes : IDisposable
     }
 
     /// <summary>Starts proposing. Call this after the first command of the term was applied.</summary>
-    public void StartProposing(int level)
+    public void StartProposing(int level, Rules rules)
     {
         Invariant.Holds(_term >= 0);
         Invariant.Holds(!_isServing);
-        _featureLevel = level;
+        (_featureLevel, _hasRc1Rules) = (level, rules == Rules.Rc1);
         _isServing = true;
         ScheduleFlush();
     }
@@ -221,6 +222,11 @@ internal sealed partial class ProposalLanes : IDisposable
         _resumeTimer.Dispose();
         _ackDelay.Dispose();
     }
+
+    // What a cluster without clients and workers writes.
+    private static bool IsHousekeeping(Command command) => command
+        is AdvanceTime or ExpireSession or PlanOccurrences or InstallTimeZoneData or ChangeAlerts or AckNotifications
+        or PutSetting or RecordAuditEvent;
 
     private static bool HasDelay(Command command) => command switch
     {
@@ -381,6 +387,14 @@ internal sealed partial class ProposalLanes : IDisposable
         foreach (var source in _commandSources)
         {
             source.AddTrailingCommands(entry);
+        }
+
+        // No work is accepted or leased under the rules of 1.0.0-rc.1. Until there is some, that release can go on.
+        if (_hasRc1Rules && !entry.Proposals.All(static proposal => IsHousekeeping(proposal.Command)))
+        {
+            _hasRc1Rules = false;
+            RaiseFeatureLevel(FeatureLevels.Version1Rc3);
+            entry.Writer.SetLevel(_featureLevel);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Text;
+using Sched.Engine;
 using Sched.Store.Disk;
 
 namespace Sched.Store;
@@ -157,7 +158,8 @@ public sealed record StoreCheckpoint
     {
         if (expected != found)
         {
-            throw new StoreFailedException($"The store was written with {what} {found}; this build uses {expected}.");
+            throw new UnsupportedFormatException(
+                $"The store was written with {what} {found}; this build uses {expected}.");
         }
     }
 

@@ -54,11 +54,13 @@ internal static class LogReplay
         {
             host.Apply(entry.Index, entry.Term, new ReadOnlySequence<byte>(entry.Data.Memory), context: null);
         }
-        catch (Exception e) when (e is EntryFailedException or UnsupportedFeatureLevelException)
+        catch (Exception e) when (e is EntryFailedException or UnsupportedFormatException)
         {
-            throw new InvalidDataException(
-                $"Log entry {entry.Index} cannot be applied: {e.Message} To restore the state before it, use "
-                + $"--until-index {entry.Index - 1}.", e);
+            var message = $"Log entry {entry.Index} cannot be applied: {e.Message} To restore the state before it, use "
+                + $"--until-index {entry.Index - 1}.";
+            throw e is UnsupportedFormatException || e.InnerException is FormatException
+                ? new UnsupportedFormatException(message, e)
+                : new InvalidDataException(message, e);
         }
 
         if (!entry.Digest.IsEmpty && !entry.Digest.Span.SequenceEqual(ReadDigest(host)))

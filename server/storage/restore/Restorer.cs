@@ -24,6 +24,7 @@ internal static class Restorer
     /// <param name="isInspection">Whether the backup is only opened for inspection.</param>
     /// <returns>A human-readable summary of the backup, and the API tokens that the new cluster has.</returns>
     /// <exception cref="InvalidDataException">The backup cannot be used.</exception>
+    /// <exception cref="UnsupportedFormatException">It needs another version.</exception>
     /// <exception cref="DataDirectoryException">The directory cannot be used.</exception>
     public static (string Summary, IReadOnlyList<Token> Tokens) Restore(
         IRestoreSource source, string path, DateTimeOffset now, Action<JobEngine> inspect, bool isInspection)
@@ -50,6 +51,11 @@ internal static class Restorer
             directory.RecordPreviousClusterMembers(isInspection ? [] : source.Members);
             directory.MarkReadyToBootstrap(directory.ClusterId!.Value);
         }
+        catch (UnsupportedFormatException e)
+        {
+            directory.DeleteContents();
+            throw new UnsupportedFormatException($"{e.Message} The backup is from schedd {source.Head.Version}.", e);
+        }
         catch
         {
             directory.DeleteContents();
@@ -65,9 +71,11 @@ internal static class Restorer
         var files = new RestoredFiles(directory.Path);
         source.CopyCheckpoint(files);
         files.SyncDirectories();
-        var manifest = ClusterSeeder.SeedFromCheckpoint(
-            directory.Path, source.Head.Manifest.Span,
-            part => StoreCheckpointPart.ResetWriteCount(directory.Path, part, reportReset));
+        var manifest = ClusterSeeder.SeedFromCheckpoint(directory.Path, source.Head.Manifest.Span, part =>
+        {
+            EngineCheckpointPart.CheckFormat(directory.Path, part, source.Head.Version);
+            return StoreCheckpointPart.ResetWriteCount(directory.Path, part, reportReset);
+        });
         return source.Entries is { } entries ? LogReplay.Run(directory, entries) : manifest;
     }
 
@@ -83,18 +91,9 @@ internal static class Restorer
     private static void ThrowIfNotRestorable(IRestoreSource source, DateTimeOffset now)
     {
         var head = source.Head;
-        if (head.Format != FormatVersion.Current)
+        if (FormatVersion.DescribeUnsupported(head.Format, head.FeatureLevel, head.Version) is { } why)
         {
-            throw new InvalidDataException(
-                $"The backup was created by schedd {head.Version} and has format {head.Format}, "
-                + $"but this build uses format {FormatVersion.Current}. Restore it with schedd {head.Version}.");
-        }
-
-        if (head.FeatureLevel > FeatureLevels.MaxSupported)
-        {
-            throw new InvalidDataException(
-                $"The backup was created at feature level {head.FeatureLevel}, but this build only supports "
-                + $"up to level {FeatureLevels.MaxSupported}. Restore it with schedd {head.Version} or later.");
+            throw new UnsupportedFormatException($"The backup {why}");
         }
 
         // The restored cluster's fencing tokens are derived from the current time, so a wrong clock could make them

@@ -32,7 +32,7 @@ public sealed class FailingPumpTests : IDisposable
         _host.EntryApplied += applied => _lanes.CompleteEntry((PendingEntry)applied.ProposerContext!, applied);
         log.Elect();
         _lanes.OpenTerm(log.LeaderTerm);
-        _lanes.StartProposing(level: 1);
+        _lanes.StartProposing(level: 1, Rules.Initial);
     }
 
     public void Dispose()

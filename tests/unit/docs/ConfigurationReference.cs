@@ -32,9 +32,9 @@ internal static class ConfigurationReference
                 ExitCode(NodeExit.FailStopCode, typeof(NodeExit).GetField(nameof(NodeExit.FailStopCode))!),
                 ExitCode(NodeExit.RetiredCode, typeof(NodeExit).GetField(nameof(NodeExit.RetiredCode))!),
                 ExitCode(
-                    UnsupportedFeatureLevelException.ExitCode,
-                    typeof(UnsupportedFeatureLevelException)
-                        .GetField(nameof(UnsupportedFeatureLevelException.ExitCode))!),
+                    UnsupportedFormatException.ExitCode,
+                    typeof(UnsupportedFormatException)
+                        .GetField(nameof(UnsupportedFormatException.ExitCode))!),
             ]);
         return page;
     }

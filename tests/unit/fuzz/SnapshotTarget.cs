@@ -20,7 +20,8 @@ internal static class SnapshotTarget
     private static SectionKind[] Kinds { get; } =
     [
         new(0x1000, "host", 1),
-        .. Enum.GetValues<EngineSection>().Select(section => new SectionKind((ushort)section, section.ToString(), 1)),
+        .. Enum.GetValues<EngineSection>()
+            .Select(each => new SectionKind((ushort)each, each.ToString(), SectionVersions.GetNewest(each))),
     ];
 
     public static bool Read(ReadOnlySpan<byte> input)

@@ -19,6 +19,15 @@ public sealed class GreetingTests
     public void A_greeting_round_trips() => Assert.Equal(Good, PeerHello.Parse(Good.ToBytes()));
 
     [Fact]
+    public void The_greeting_of_an_rc1_cluster_has_a_format_that_older_releases_reject()
+    {
+        var greeting = Good with { IsLevel2Rc1 = true };
+
+        Assert.Equal(greeting, PeerHello.Parse(greeting.ToBytes()));
+        Assert.NotEqual($"{FormatVersion.Current}", Encoding.UTF8.GetString(greeting.ToBytes()).Split(' ')[1]);
+    }
+
+    [Fact]
     public void A_greeting_with_invalid_node_names_is_rejected()
     {
         PeerHello[] bad =

@@ -38,7 +38,7 @@ internal static class LeaseLayouts
         Step = fields.Serialize(save.Step),
         Suspension = fields.SerializeOptional(
             save.Suspension, WaitLayouts.BlankSuspension, WaitLayouts.SerializeSuspension),
-        WithoutProgress = fields.Serialize(save.WithoutProgress),
-        ResumeLimits = WaitLayouts.SerializeLimits(ref fields, save.ResumeLimits),
+        WithoutProgress = !fields.IsRc1 && fields.Serialize(save.WithoutProgress),
+        ResumeLimits = fields.IsRc1 ? save.ResumeLimits : WaitLayouts.SerializeLimits(ref fields, save.ResumeLimits),
     };
 }

@@ -26,13 +26,15 @@ internal sealed class KeySettingsTable(ApplyContext entry, QueueTable queues) : 
     /// count toward the namespace's share of that limit.
     /// </summary>
     public bool HasQuotaForKey(NamespaceState ns, bool isOperatorPause) => isOperatorPause
-        ? SharedCapacity.Allows(Limits.MaxKeySettingsForOperatorPause, _quotaKeyCount, CountKeysBeyondQuota(ns))
+        ? SharedCapacity.Allows(
+            entry.Rules, Limits.MaxKeySettingsForOperatorPause, _quotaKeyCount, CountKeysBeyondQuota(ns))
         : ns.KeyOverrideCount < ns.Quotas.KeyOverrides && SharedCapacity.AllowsWithReserve(
-            entry.FeatureLevel, Limits.MaxKeySettings, _quotaKeyCount, ns.KeyOverrideCount);
+            entry.Rules, Limits.MaxKeySettings, _quotaKeyCount, ns.KeyOverrideCount);
 
     public bool HasCapacityForHandlerPause(NamespaceState ns) =>
         ns.HandlerPausedKeyCount < Limits.MaxHandlerPausedKeysPerNamespace
-        && SharedCapacity.Allows(Limits.MaxHandlerPausedKeys, _handlerPausedKeyCount, ns.HandlerPausedKeyCount);
+        && SharedCapacity.Allows(
+            entry.Rules, Limits.MaxHandlerPausedKeys, _handlerPausedKeyCount, ns.HandlerPausedKeyCount);
 
     /// <summary>A key's row, which is empty if the key has no settings. An empty key means the whole queue.</summary>
     public KeySettingsRow Get(QueueState queue, ReadOnlySpan<byte> key)

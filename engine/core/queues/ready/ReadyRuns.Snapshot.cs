@@ -15,7 +15,7 @@ internal sealed partial class ReadyRuns : ISnapshotPart
             queue => _queuesWithNewLimits.Add(queue));
         fields.Serialize(_subqueues, pool);
         fields.Serialize(_orderedKeys, pool, IndexOrderedKey);
-        if (entry.FeatureLevel >= FeatureLevels.Version1)
+        if (fields.Version >= 2)
         {
             fields.SerializeLargeList(
                 [.. ListWeightedBands()],

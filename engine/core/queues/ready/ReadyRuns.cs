@@ -60,7 +60,7 @@ internal sealed partial class ReadyRuns(
         {
             AppendToSubqueue(queue, key, in ticket);
         }
-        else if (key != NoKey && entry.FeatureLevel >= FeatureLevels.Version1)
+        else if (key != NoKey && entry.Rules.KeepsOrderOfReturnedRuns)
         {
             ReturnKeyedRun(queue, key, in ticket);
         }

@@ -37,10 +37,10 @@ public sealed class FeatureLevelTests
     public void Replaying_a_release_log_gives_the_recorded_snapshots(string release) =>
         Assert.Equal(File.ReadAllLines(SnapshotsPathOf(release)), RecordedLog.HashSnapshots(PathOf(release)));
 
-    [Fact]
+    [Theory, MemberData(nameof(Releases))]
     [Trait("Category", "Slow")]
-    public void A_restarted_node_stays_equal_when_a_release_log_continues_at_the_latest_level() =>
-        RecordedLog.ReplayWithUpgrade(Newest);
+    public void A_restarted_node_stays_equal_when_a_release_log_continues_at_the_latest_level(string release) =>
+        RecordedLog.ReplayWithUpgrade(PathOf(release));
 
     [Fact]
     [Trait("Category", "Slow")]
@@ -70,7 +70,7 @@ public sealed class FeatureLevelTests
         using var host = new EngineHost(new InMemoryJobStore());
         var first = RecordedLog.Read(Newest).First()[0].Bytes;
 
-        var error = Assert.Throws<UnsupportedFeatureLevelException>(
+        var error = Assert.Throws<UnsupportedFormatException>(
             () => RecordedLog.Apply(host, 1, RecordedLog.WithLevel(first, FeatureLevels.MaxSupported + 1)));
 
         MessageAssert.Mentions(error.Message, $"{FeatureLevels.MaxSupported + 1}");
@@ -87,7 +87,7 @@ public sealed class FeatureLevelTests
         using var host = new EngineHost(new InMemoryJobStore());
         using var input = File.OpenRead(path);
 
-        Assert.Throws<UnsupportedFeatureLevelException>(() => host.RestoreSnapshot(input));
+        Assert.Throws<UnsupportedFormatException>(() => host.RestoreSnapshot(input));
 
         File.Delete(path);
     }

@@ -12,10 +12,10 @@ public sealed class SharedLimitTests
         [500, 250, 125, 63], FillNamespaces(4, static (all, own) => SharedCapacity.Allows(1_000, all, own)));
 
     [Theory]
-    [InlineData(FeatureLevels.Initial, new[] { 1_000, 0, 0 })]
-    [InlineData(FeatureLevels.Version1, new[] { 900, 50, 25 })]
-    public void From_feature_level_2_the_last_tenth_of_a_limit_is_shared(int level, int[] expected) => Assert.Equal(
-        expected, FillNamespaces(3, (all, own) => SharedCapacity.AllowsWithReserve(level, 1_000, all, own)));
+    [InlineData(Rules.Initial, new[] { 1_000, 0, 0 })]
+    [InlineData(Rules.Rc2, new[] { 900, 50, 25 })]
+    public void From_feature_level_2_the_last_tenth_of_a_limit_is_shared(Rules rules, int[] expected) => Assert.Equal(
+        expected, FillNamespaces(3, (all, own) => SharedCapacity.AllowsWithReserve(rules, 1_000, all, own)));
 
     [Fact]
     public void Adding_several_items_is_like_adding_them_one_by_one()
@@ -30,8 +30,8 @@ public sealed class SharedLimitTests
                 Enumerable.Range(0, added).All(i => SharedCapacity.Allows(40, all + i, own + i)),
                 SharedCapacity.Allows(40, all, own, added));
             Assert.Equal(
-                Enumerable.Range(0, added).All(i => SharedCapacity.AllowsWithReserve(2, 40, all + i, own + i)),
-                SharedCapacity.AllowsWithReserve(2, 40, all, own, added));
+                Enumerable.Range(0, added).All(i => SharedCapacity.AllowsWithReserve(Rules.Rc2, 40, all + i, own + i)),
+                SharedCapacity.AllowsWithReserve(Rules.Rc2, 40, all, own, added));
         }
     }
 

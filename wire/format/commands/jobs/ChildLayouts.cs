@@ -20,13 +20,16 @@ internal static class ChildLayouts
         }),
     ];
 
-    public static ChildRef SerializeChild(ref LayoutFields fields, ChildRef child) => child with
+    public static ChildRef SerializeChild(ref LayoutFields fields, ChildRef child)
     {
-        Lease = WaitLayouts.SerializeLease(ref fields, child.Lease),
-        Group = fields.Serialize(child.Group),
-        Index = fields.SerializeVarint(child.Index),
-        HasCommand = fields.Serialize(child.HasCommand),
-    };
+        child = child with { Lease = WaitLayouts.SerializeLease(ref fields, child.Lease) };
+        return fields.IsRc1 ? child : child with
+        {
+            Group = fields.Serialize(child.Group),
+            Index = fields.SerializeVarint(child.Index),
+            HasCommand = fields.Serialize(child.HasCommand),
+        };
+    }
 
     private static RunChildren SerializeRequest(ref LayoutFields fields, RunChildren request) => request with
     {

@@ -16,14 +16,18 @@ internal sealed class KeyedEngine : IDisposable
 
     private readonly InMemoryJobStore _store = new();
     private readonly InMemoryJobStore _twinStore = new();
+    private readonly bool _isLevel2Rc1;
     private JobEngine? _twin;
     private int _featureLevel;
     private long _term = 1;
     private uint _session;
 
+    /// <param name="featureLevel">The level of the first entries.</param>
     /// <param name="hasTwin">False for tests with many entries or a large state.</param>
-    public KeyedEngine(int featureLevel = FeatureLevels.Version1, bool hasTwin = true)
+    /// <param name="isLevel2Rc1">Whether level 2 has the rules of 1.0.0-rc.1.</param>
+    public KeyedEngine(int featureLevel = FeatureLevels.Version1Rc3, bool hasTwin = true, bool isLevel2Rc1 = false)
     {
+        _isLevel2Rc1 = isLevel2Rc1;
         Engine = new JobEngine(_store);
         (_featureLevel, _twin) = (featureLevel, hasTwin ? new JobEngine(_twinStore) : null);
         Apply(ModelCheckedEngine.Genesis with { Level = featureLevel });
@@ -54,6 +58,7 @@ internal sealed class KeyedEngine : IDisposable
         var header = new EntryHeader(Engine.LastAppliedIndex + 1, _term, ClockMs, _featureLevel)
         {
             ClockRewindCount = (byte)Engine.Clock.RewindCount,
+            IsLevel2Rc1 = _isLevel2Rc1,
         };
         var results = new Result[1];
         Engine.Apply(in header, [command], results, Effects);
@@ -95,7 +100,7 @@ internal sealed class KeyedEngine : IDisposable
         Engine = snapshot.Restore(_store);
     }
 
-    public void RaiseFeatureLevel() => _featureLevel = FeatureLevels.Version1;
+    public void RaiseFeatureLevel() => _featureLevel = FeatureLevels.MaxSupported;
 
     /// <summary>Submits one job per key. The empty key is a job without a key.</summary>
     public void Submit(params string[] keys) => Submit(Array.ConvertAll(keys, Job));

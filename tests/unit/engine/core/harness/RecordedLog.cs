@@ -23,7 +23,8 @@ internal static class RecordedLog
 
     public static void Write(string path)
     {
-        using var output = new BinaryWriter(new BrotliStream(File.Create(path), CompressionLevel.SmallestSize));
+        using var output = new BinaryWriter(
+            new BrotliStream(new FileStream(path, FileMode.CreateNew), CompressionLevel.SmallestSize));
         for (var (seed, left) = (0, MinCommands); left > 0; seed++)
         {
             var list = RandomList.Run(seed);
@@ -69,7 +70,7 @@ internal static class RecordedLog
         var commands = 0;
         foreach (var list in Read(path))
         {
-            using var host = new EngineHost(new InMemoryJobStore());
+            using var host = CreateHost(path);
             for (var i = 0; i < list.Length; i++)
             {
                 var entry = Apply(host, i + 1, list[i].Bytes);
@@ -85,9 +86,9 @@ internal static class RecordedLog
     }
 
     /// <summary>Returns the hash of a snapshot taken halfway through each recorded command sequence.</summary>
-    public static string[] HashSnapshots(string path) => [.. Read(path).Select(static list =>
+    public static string[] HashSnapshots(string path) => [.. Read(path).Select(list =>
     {
-        using var host = new EngineHost(new InMemoryJobStore());
+        using var host = CreateHost(path);
         for (var i = 0; i < list.Length / 2; i++)
         {
             Apply(host, i + 1, list[i].Bytes);
@@ -112,11 +113,13 @@ internal static class RecordedLog
         var changed = 0;
         foreach (var list in Read(path))
         {
-            using var steady = new EngineHost(new InMemoryJobStore());
-            using var restarted = new EngineHost(new InMemoryJobStore());
+            using var steady = CreateHost(path);
+            using var restarted = CreateHost(path);
             for (var i = 0; i < list.Length; i++)
             {
-                var bytes = i == list.Length / 2 ? WithLevel(list[i].Bytes, FeatureLevels.MaxSupported) : list[i].Bytes;
+                var bytes = i < list.Length / 2
+                    ? list[i].Bytes
+                    : WithLevel(list[i].Bytes, FeatureLevels.MaxSupported, steady.IsLevel2Rc1);
                 Apply(steady, i + 1, bytes);
                 Apply(restarted, i + 1, bytes);
                 Assert.Equal(DigestOf(steady), DigestOf(restarted));
@@ -149,14 +152,14 @@ internal static class RecordedLog
 
     public static ReadEntry Apply(EngineHost host, long index, byte[] bytes)
     {
-        var entry = EntryReader.Read(bytes);
+        var entry = EntryReader.Read(bytes, host.IsLevel2Rc1);
         host.Apply(index, entry.Term, new ReadOnlySequence<byte>(bytes), null);
         return entry;
     }
 
-    public static byte[] WithLevel(byte[] bytes, int level)
+    public static byte[] WithLevel(byte[] bytes, int level, bool isLevel2Rc1 = false)
     {
-        var entry = EntryReader.Read(bytes);
+        var entry = EntryReader.Read(bytes, isLevel2Rc1);
         var writer = new EntryWriter();
         writer.Begin(entry.Term, entry.ClockMs, level, entry.Rewinds);
         for (var i = 0; i < entry.Commands.Length; i++)
@@ -166,6 +169,9 @@ internal static class RecordedLog
 
         return writer.Finish().ToArray();
     }
+
+    private static EngineHost CreateHost(string path) =>
+        new(new InMemoryJobStore()) { IsLevel2Rc1 = Path.GetFileName(path).Contains("rc.1", StringComparison.Ordinal) };
 
     private static ulong DigestOf(EngineHost host) => host.Read(static engine => engine.Digest);
 

@@ -1,0 +1,14 @@
+namespace Sched.Engine;
+
+/// <summary>
+/// Converts the state of 1.0.0-rc.1. It runs before the commands of the first entry at feature level 3, so that all
+/// nodes convert the same state.
+/// </summary>
+internal sealed class Rc1Migration(WaitTable waits, SavedStateTable savedStates, RunTransitions transitions)
+{
+    public void Run()
+    {
+        waits.SplitSingleQueue();
+        Array.ForEach(savedStates.ListUngroupedParents(), transitions.EndIfUngroupedParent);
+    }
+}
