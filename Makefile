@@ -93,7 +93,7 @@ verify: sdk ## Run the checks that the changes since BASE affect.
 test-long: build
 	@tests/run long
 
-test-all: test test-node test-long test-python ## Run all tests. .ci/install installs what they need.
+test-all: test test-node test-long test-python test-stored-data ## Run all tests. .ci/install installs what they need.
 
 # Lint, type-check and test the Python client. .ci/install installs the tools. The tests mostly wait, so they run in
 # several processes.
@@ -102,6 +102,20 @@ test-python: build
 	@cd clients/python && python3 -m ruff check --config pyproject.toml . ../../docs/samples/fastapi && \
 	  python3 -m ruff format --check --config pyproject.toml src tests ../../docs/samples/fastapi && \
 	  python3 -m mypy && python3 -m pytest --quiet --numprocesses 3
+
+# Open the recorded data of every release. FROM=releases instead builds each release, and upgrades three of its nodes.
+test-stored-data: export SCHED_PROGRAMS := $(abspath $(or $(SCHED_PROGRAMS),bin))
+test-stored-data: export SCHED_RELEASES := $(abspath artifacts/releases)
+test-stored-data: build
+	@python3 -m ruff check --no-cache tests/stored-data && python3 -m ruff format --no-cache --check tests/stored-data
+ifeq ($(FROM),releases)
+	@while read -r name commit; do \
+	  rm -rf artifacts/released && git worktree prune && git worktree add --detach artifacts/released $$commit && \
+	  $(MAKE) --no-print-directory --directory artifacts/released publish BUILT= DIR="$(SCHED_RELEASES)/$$name" </dev/null && \
+	  git worktree remove --force artifacts/released || exit 1; \
+	done <tests/stored-data/releases.txt
+endif
+	@cd tests/stored-data && python3 -B -m pytest --quiet --numprocesses 2 test_$(or $(FROM),recordings).py
 
 # Check and test the Node.js client. The long tier needs the client that this builds.
 test-node: build node-client
@@ -336,7 +350,9 @@ test-clients: build
 record-release: export SCHED_RECORD = $(shell sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' Directory.Build.props)
 record-release: build
 	@$(OUTPUT)/Unit/release/Sched.Tests.Unit -class "*.FeatureLevelTests" -class "*.ProtocolTests" -class "*.PublicApiTests"
-	@$(OUTPUT)/Integration/release/Sched.Tests.Integration -class "*.ReleasedDirectoryTests"
+	@python3 -B tests/stored-data/recording.py $(SCHED_RECORD) bin
+	@sha256sum tests/unit/engine/core/releases/$(SCHED_RECORD).* tests/stored-data/recordings/$(SCHED_RECORD).* \
+	  >>tests/recordings.sha256
 
 # Update the PublicAPI.*.txt baselines.
 public-api: restore
