@@ -103,7 +103,8 @@ internal sealed class CommandContext : IDisposable
         if (Environment.IsErrorTerminal && await Task.WhenAny(answer, Task.Delay(Silence)) != answer)
         {
             await Environment.Error.WriteLineAsync(
-                $"No response from {string.Join(", ", Endpoints)} yet; giving up after {TimeText.Show(CallTimeout)}.");
+                $"No response from {SecretText.Redact(string.Join(", ", Endpoints))} yet; "
+                + $"giving up after {TimeText.Show(CallTimeout)}.");
         }
 
         return await answer;

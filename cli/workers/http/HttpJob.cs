@@ -40,8 +40,8 @@ internal sealed record HttpJob(Uri Url, string Method, string Body)
         Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }
             ? url
             : throw new FormatException(
-                $"'{text}' is not a valid HTTP URL. Use a URL such as https://shop.internal/report, without a user or "
-                + "password.");
+                $"'{SecretText.Redact(text)}' is not a valid HTTP URL. Use a URL such as https://shop.internal/report, "
+                + "without a user or password.");
 
     public byte[] ToPayload() => Encoding.UTF8.GetBytes(Printer.Line(new JsonObject
     {

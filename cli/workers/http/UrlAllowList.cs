@@ -32,7 +32,8 @@ internal sealed class UrlAllowList
             else
             {
                 throw new UsageException(
-                    $"--allow: '{text}' is not a URL prefix. Try https://shop.internal/, or {Any} for all public "
+                    $"--allow: '{SecretText.Redact(text)}' is not a URL prefix. "
+                    + $"Try https://shop.internal/, or {Any} for all public "
                     + "URLs.");
             }
         }

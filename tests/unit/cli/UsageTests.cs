@@ -77,6 +77,17 @@ public sealed class UsageTests
     }
 
     [Theory]
+    [InlineData("job get a --endpoint ftp://anna:s3cret@x")]
+    [InlineData("job get a --endpoint sched_s3cretAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA")]
+    [InlineData("worker http --allow https://anna:s3cret@shop.internal/")]
+    public async Task A_usage_error_shows_no_secret(string line)
+    {
+        Assert.Equal(2, await _terminal.RunAsync(line));
+        Assert.Contains("***", _terminal.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cret", _terminal.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("worker run -q w --slot 4 -- echo", "'--slot'")]
     [InlineData("worker run -- true", "--queue")]
     [InlineData("worker run --queue q", "")]

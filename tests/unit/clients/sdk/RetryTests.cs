@@ -272,6 +272,14 @@ public sealed class RetryTests
     }
 
     [Fact]
+    public void An_endpoint_loses_its_password_because_errors_name_it()
+    {
+        using var connections = new Sched.Sdk.Internal.Connections(["http://anna:s3cret@n1:7070/"], null, null!, null);
+
+        Assert.Equal("http://n1:7070", connections.Current);
+    }
+
+    [Fact]
     public void A_watch_is_reopened_only_if_its_first_update_does_not_arrive()
     {
         using var client = NewClient();

@@ -35,7 +35,8 @@ internal sealed class Connections : IDisposable
         }
 
         _endpoints = [.. endpoints.Select(static endpoint => TryRead(endpoint, "http")
-            ?? throw new ArgumentException($"'{endpoint}' is not a valid endpoint. Use http://HOST:PORT."))];
+            ?? throw new ArgumentException(
+                $"'{SecretText.Redact(endpoint)}' is not a valid endpoint. Use http://HOST:PORT."))];
         _trust = new NodeTrust(caFile, _endpoints, Environment.GetEnvironmentVariable);
         _connect = endpoint => token.AddTo(connect?.Invoke(endpoint) ?? OpenChannel(endpoint));
     }
@@ -149,10 +150,14 @@ internal sealed class Connections : IDisposable
         }
 
         var full = endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"{scheme}://{endpoint}";
-        return HasHostAndPort(endpoint) && Uri.TryCreate(full, UriKind.Absolute, out var uri)
-            && uri.Scheme is ("http" or "https")
-            ? full.TrimEnd('/')
-            : null;
+        if (!HasHostAndPort(endpoint) || !Uri.TryCreate(full, UriKind.Absolute, out var uri)
+            || uri.Scheme is not ("http" or "https"))
+        {
+            return null;
+        }
+
+        // gRPC does not send a URL's password, and errors would show it.
+        return (uri.UserInfo.Length == 0 ? full : $"{uri.Scheme}://{uri.Authority}{uri.AbsolutePath}").TrimEnd('/');
     }
 
     // Uri accepts a number alone, such as 7070, as an IPv4 address. The caller meant a port, so reject it.

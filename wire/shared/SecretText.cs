@@ -1,0 +1,13 @@
+using System.Text.RegularExpressions;
+
+namespace Sched;
+
+/// <summary>Keeps secrets out of messages that quote a user's input.</summary>
+public static partial class SecretText
+{
+    /// <summary>Hides a URL's user and password, and an API token that was given instead of a URL.</summary>
+    public static string Redact(string text) => Secret().Replace(text, "***$1");
+
+    [GeneratedRegex(@"sched_[\w-]{43}|[^/\s']+:[^/\s]+(@)", RegexOptions.NonBacktracking)]
+    private static partial Regex Secret();
+}
