@@ -25,6 +25,10 @@ internal static class HeapLimit
         return PickUsageCloserToLimit(process, new MemoryUsage(bytes, info.TotalAvailableMemoryBytes));
     }
 
+    /// <summary>Returns the limit of the heap if that was set below the given limit.</summary>
+    public static long GetEffectiveLimit(long processBytes) => PickUsageCloserToLimit(
+        new(0, processBytes), new(0, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)).LimitBytes;
+
     /// <inheritdoc cref="GetEffectiveUsage"/>
     public static MemoryUsage PickUsageCloserToLimit(MemoryUsage process, MemoryUsage heap) =>
         heap.LimitBytes < process.LimitBytes / 100 * MaxRelevantHeapLimitPercent

@@ -66,15 +66,20 @@ internal sealed class MemoryProbe
     }
 
     /// <summary>Reads the limits too, because they can change while the process runs.</summary>
-    public MemoryUsage ReadUsage()
+    public MemoryUsage ReadUsage() =>
+        ReadAllUsages().MaxBy(static usage => (double)usage.UsedBytes / Math.Max(1, usage.LimitBytes))!;
+
+    /// <summary>The limit by which to size caches: the smallest, however full the others are. 0 if unknown.</summary>
+    public long ReadSmallestLimit() => ReadAllUsages().Min(static usage => usage.LimitBytes);
+
+    private IEnumerable<MemoryUsage> ReadAllUsages()
     {
         const int BytesPerKb = 1024;
         var machine = ReadLinesOrEmpty(_meminfoPath);
         var total = SumValues(machine, "MemTotal:") * BytesPerKb;
         var own = SumValues(ReadLinesOrEmpty(_processStatusPath), "RssAnon:", "RssShmem:") * BytesPerKb;
         return _cgroupDirectories.Select(cgroup => ReadUsage(cgroup, total)).OfType<MemoryUsage>()
-            .Append(new MemoryUsage(own, own + (SumValues(machine, "MemAvailable:") * BytesPerKb)))
-            .MaxBy(static usage => (double)usage.UsedBytes / Math.Max(1, usage.LimitBytes))!;
+            .Append(new MemoryUsage(own, own + (SumValues(machine, "MemAvailable:") * BytesPerKb)));
     }
 
     // Returns null if the cgroup has no limit, which v2 shows as "max" and v1 as a huge number.

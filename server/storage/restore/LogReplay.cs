@@ -29,7 +29,7 @@ internal static class LogReplay
     private static async Task<byte[]> ReplayAsync(
         DataDirectory directory, IEnumerable<LogEntry> entries, Action<string> onFault)
     {
-        var memory = new MemoryBudget(HeapLimit.GetEffectiveUsage(new MemoryProbe().ReadUsage()).LimitBytes);
+        var memory = new MemoryBudget(HeapLimit.GetEffectiveLimit(new MemoryProbe().ReadSmallestLimit()));
         var options = new JobStoreOptions
         {
             ExpectedJobs = memory.ScaleToMemoryLimit(JobStoreOptions.DefaultExpectedJobs),

@@ -46,6 +46,7 @@ public sealed class MemoryProbeTests : IDisposable
         Write("sys/fs/cgroup/a/memory.max", "900");
         Write("sys/fs/cgroup/a/memory.stat", "anon 800");
         Assert.Equal(new MemoryUsage(800, 900), Read());
+        Assert.Equal(500, new MemoryProbe(_root).ReadSmallestLimit());
     }
 
     [Theory]
