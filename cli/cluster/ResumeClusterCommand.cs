@@ -30,9 +30,7 @@ internal static class ResumeClusterCommand
         var shownAt = context.Environment.Time.GetTimestamp();
         if (held is { IsPaused: false, MaintenancePause: not null })
         {
-            var resumed = await context.CallAsync(
-                context.Cluster.ResumeClusterAsync(new() { Maintenance = true }, cancellationToken: stop));
-            context.Printer.Result(resumed, ("resumed", "the maintenance pause has ended"));
+            context.Printer.Result(held, ("resumed", "the maintenance pause has ended"));
             return ExitCodes.Ok;
         }
 

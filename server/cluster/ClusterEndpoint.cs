@@ -250,6 +250,12 @@ internal sealed partial class ClusterEndpoint(
         };
         if (!response.IsPaused)
         {
+            // A request with a clock may be the retry of one that has ended a restore's pause.
+            if (response.MaintenancePause is not null && request.Clock is null)
+            {
+                response.Revision = await ProposeAsync(new SetMaintenancePause(false), context);
+            }
+
             return response;
         }
 

@@ -31,13 +31,12 @@ public sealed class MaintenancePauseTests : IAsyncLifetime
         var paused = await PauseAsync();
         await _admin.MustAsync("POST /v1/jobs", "{'id': 'waiting', 'type': 't'}");
         await _admin.MustAsync($"POST /v1/leases/{lease}", "{'success': null}");
-        var dryRun = await _admin.MustAsync("POST /v1/cluster:resume", "{}");
 
         Assert.Equal("1", $"{paused["maintenance_pause"]!["leased_jobs"]}");
-        Assert.Equal(Note, (string?)dryRun["maintenance_pause"]!["note"]);
         Assert.Empty(IdsOf(await _admin.MustAsync(Poll, NoWait)));
         Assert.Equal("SUCCEEDED", await StateOfAsync("running"));
-        await ResumeAsync();
+        var resumed = await _admin.MustAsync("POST /v1/cluster:resume", "{}");
+        Assert.Equal(Note, (string?)resumed["maintenance_pause"]!["note"]);
         Assert.Equal(["waiting"], IdsOf(await _admin.MustAsync(Poll, NoWait)));
     }
 

@@ -58,7 +58,8 @@ public sealed class ReleaseTests
 
         Assert.Equal(0, await terminal.RunAsync(line));
 
-        Assert.Equal([false, !isRestored], _requests.Select(static request => request.Maintenance));
+        Assert.Equal(isRestored ? 2 : 1, _requests.Count);
+        Assert.DoesNotContain(_requests, static request => request.Maintenance);
         Assert.Equal(isRestored, terminal.Out.Contains("ticket 17", StringComparison.Ordinal));
     }
 
