@@ -92,7 +92,7 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
         }
         catch (InvalidDataException e)
         {
-            snapshot.Verify(dataDirectory);
+            CheckpointFileCheck.Run(snapshot, dataDirectory);
             throw new UnsupportedFormatException(
                 $"'{snapshot.Path}' is intact, but this build cannot decode it. Use the version that wrote it.", e);
         }
