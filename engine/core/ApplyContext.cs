@@ -33,6 +33,9 @@ internal sealed class ApplyContext : ISnapshotPart
     /// <summary>The rules of the feature level.</summary>
     public Rules Rules { get; private set; }
 
+    /// <summary>Set during the entry whose migration ends jobs, which its callers cannot have seen finished.</summary>
+    public long? LastOutcomeBeforeMigration { get; set; }
+
     // A forward clock step larger than this starts a new era (see Era).
     private const long NewEraClockStepMs = 600_000;
 
@@ -116,6 +119,7 @@ internal sealed class ApplyContext : ISnapshotPart
     public void BeginEntry(in EntryHeader header, Effects effects)
     {
         (LastAppliedIndex, LastAppliedTerm) = (header.Index, header.Term);
+        LastOutcomeBeforeMigration = null;
 
         // A new leader's first entries may still carry the previous feature level.
         _isLevel2Rc1 = FeatureLevel < FeatureLevels.Version1 ? header.IsLevel2Rc1 : _isLevel2Rc1;

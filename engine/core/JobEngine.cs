@@ -42,7 +42,7 @@ public sealed partial class JobEngine : IDisposable
         var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
         _waitHandler = new WaitHandler(entry, runs, waits, pins, transitions);
-        _rc1Migration = new Rc1Migration(waits, savedStates, transitions);
+        _rc1Migration = new Rc1Migration(entry, history, waits, savedStates, transitions);
         _admission = new AdmissionHandler(
             entry, runs, queues, waits, savedStates, claims, precedence, state.StateReserve, state.ReferenceReserve,
             transitions);
@@ -178,11 +178,11 @@ public sealed partial class JobEngine : IDisposable
         Invariant.Holds(header.Term >= LastAppliedTerm);
         Invariant.Holds(results.Length == commands.Length);
 
-        var wasRc1 = Rules == Rules.Rc1;
+        var earlierRules = Rules;
         _applyContext.BeginEntry(in header, effects);
-        if (wasRc1 && Rules != Rules.Rc1)
+        if (earlierRules != Rules)
         {
-            _rc1Migration.Run();
+            MigrateFrom(earlierRules);
         }
 
         State.ChunkPool.Trim();
@@ -300,6 +300,20 @@ public sealed partial class JobEngine : IDisposable
         // A bulk operation or group keeps the rest of its step itself, so that it survives a change of leader.
         var result = ApplyAndAudit(command.TakeItems(count));
         return result with { IsCutShort = result.Code == ResultCode.Done && command is not (BulkStep or ChildStep) };
+    }
+
+    // Converts the state before the commands of the first entry that has new rules.
+    private void MigrateFrom(Rules earlier)
+    {
+        if (earlier == Rules.Rc1)
+        {
+            _rc1Migration.Run();
+        }
+
+        if (Rules.RetiresAuditEvents && !earlier.RetiresAuditEvents)
+        {
+            State.AuditLog.RetireDeletedNamespaces();
+        }
     }
 
     private Result ApplyAndAudit(Command command)

@@ -626,9 +626,13 @@ public static class Limits
     /// <remarks>This is about 640 MB, or 115 new keys per second all day.</remarks>
     public const int DefaultVersionQuota = 10_000_000;
 
-    /// <summary>The maximum number of finished jobs retained per queue.</summary>
+    /// <summary>
+    /// A finished job is evicted after this many newer ones in its queue, unless it can be requeued.
+    /// </summary>
     public const long MaxOutcomesPerQueue = 1_000_000;
 
-    /// <summary>The maximum number of finished jobs retained per cluster.</summary>
+    /// <summary>
+    /// A finished job is evicted after this many newer ones in the cluster, unless it can be requeued.
+    /// </summary>
     public const long MaxOutcomesPerCluster = 20_000_000;
 }

@@ -117,7 +117,7 @@ internal sealed class AuditLogReader(Replica node)
             Engine.ScheduleChangeKind.Resume => V1.AuditAction.ResumeSchedule,
             _ => V1.AuditAction.DeleteSchedule,
         },
-        Namespace = node.Host.Read(engine => engine.Namespaces.GetName(past.Record.NamespaceId)),
+        Namespace = node.Host.Read(engine => engine.Namespaces.GetAuditName(past.Record.NamespaceId)),
         Names = { past.ScheduleName },
         ScheduleChange = ScheduleRequestConverter.FormatEtag(past.Record.Seq),
     };

@@ -116,7 +116,7 @@ internal sealed partial class JobEndpoint
         return response;
     }
 
-    private static string ExplainInvalidState(RunState state, Command? command) => (state, command) switch
+    private string ExplainInvalidState(in ItemResult result, Command? command) => (result.State, command) switch
     {
         (RunState.Leased, _) => "a worker is running it. Wait for it to finish, or cancel it",
         (RunState.Scheduled, RequeueJobs { StartsOver: true }) =>
@@ -129,17 +129,23 @@ internal sealed partial class JobEndpoint
         (RunState.Unknown, RequeueJobs { AllowDuplicateRun: false } or RescheduleJobs { AllowDuplicateRun: false }) =>
             "its worker was lost, and it may have already run. To run it again, set allow_duplicate_run "
             + "(--allow-duplicate-run)",
+        _ when IsParentOfRc1(result.RunSeq) =>
+            "it has submitted children under Sched 1.0.0-rc.1, and its handler may submit them again. Check them, and "
+            + "then set allow_duplicate_run (--allow-duplicate-run)",
         _ => "its parent has already acted on its outcome, or is being cancelled. To run it again, start the parent "
             + "over: schedctl job requeue --start-over",
     };
 
-    private static ChangeResult ToJobResult(
+    private bool IsParentOfRc1(long seq) =>
+        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { ChildCount: > 0, GroupCount: 0 };
+
+    private ChangeResult ToJobResult(
         string id, ApiError? error, Queue<ItemResult> itemResults, NamespaceErrors rejections, Command? command)
     {
         var result = error is null ? itemResults.Dequeue() : default;
         error ??= result.Code switch
         {
-            ResultCode.InvalidState => InvalidJobState(id, result.State, ExplainInvalidState(result.State, command)),
+            ResultCode.InvalidState => InvalidJobState(id, result.State, ExplainInvalidState(in result, command)),
             ResultCode.AlreadyFinished => ApiErrors.JobAlreadyFinished(id, result.State),
             ResultCode.UniqueConflict => ApiErrors.UniqueKeyTaken(id),
             _ => rejections.FromResultCode(result.Code, id, (command as MoveJobs)?.Queue ?? ""),

@@ -54,6 +54,17 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
                 new() { Queue = queue, States = { JobStateSets.FinalFailures }, Blocking = true }, startedAt);
         }
 
+        if (queue.Length == 0)
+        {
+            if (CountRemainingContents().Left is not { Jobs: 0, Schedules: 0, Workers: 0 })
+            {
+                return await CheckDeletableAsync(isForced);
+            }
+
+            // This comes first, so that no failure in between can leave a channel for a new namespace with this name.
+            await UnsubscribeChannelsAsync();
+        }
+
         var applied = await node.ProposeAsync(caller, CreateDeleteCommand(isForced));
         while (applied.Result.Code == ResultCode.Partial)
         {
@@ -127,6 +138,25 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
             Setting = new DashboardSettingsStore(node).CreateRevokeNamespaceCommand(ns),
             EndsBatches = isForced,
         };
+
+    // A channel without another namespace is deleted, because an empty list would mean all namespaces.
+    private async Task UnsubscribeChannelsAsync()
+    {
+        var settings = new EncryptedSettings(node);
+        foreach (var (name, _) in settings.ListDecrypted(EncryptedSettings.ChannelSettingPrefix))
+        {
+            var hash = settings.GetValueHash(name);
+            var channel = NotificationChannel.Parser.ParseFrom(settings.FindDecrypted(name) ?? []);
+            string[] others = [.. channel.Namespaces.Where(each => each != ns)];
+            if (others.Length < channel.Namespaces.Count)
+            {
+                channel.Namespaces.Clear();
+                channel.Namespaces.Add(others);
+                var value = others.Length == 0 ? null : channel.ToByteArray();
+                ThrowIf(ApiErrors.FromResultCode(await settings.PutAsync(caller.DisplayName, name, value, hash), name));
+            }
+        }
+    }
 
     private async Task DeleteSchedulesAsync(long startedAt)
     {

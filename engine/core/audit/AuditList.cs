@@ -43,6 +43,19 @@ internal sealed class AuditList(ApplyContext entry, int maxRows)
     /// <summary>Replaces the newest row after merging in another event from the same caller and namespace.</summary>
     public void ReplaceLast(AuditRow row) => _rows[^1] = row;
 
+    /// <summary>Replaces every row. The rows keep their order.</summary>
+    public void ReplaceAll(Converter<AuditRow, AuditRow> change)
+    {
+        var rows = _rows.ConvertAll(change);
+        while (_rows.Count > 0)
+        {
+            Forget(_rows[^1]);
+            _rows.RemoveAt(_rows.Count - 1);
+        }
+
+        rows.ForEach(Add);
+    }
+
     /// <summary>
     /// Returns the caller's token name, or its address if it has no token. The suffix in parentheses is removed,
     /// because the client can set it to anything.
@@ -91,8 +104,13 @@ internal sealed class AuditList(ApplyContext entry, int maxRows)
 
     private void RemoveAt(int index)
     {
-        var (row, group) = (_rows[index], GetGroup(_rows[index]));
+        Forget(_rows[index]);
         _rows.RemoveAt(index);
+    }
+
+    private void Forget(AuditRow row)
+    {
+        var group = GetGroup(row);
         _orderInGroup[group].Remove(GetCallerName(row), row.EventNumber);
         if (_orderInGroup[group].Count == 0)
         {

@@ -6,6 +6,9 @@ namespace Sched.Engine;
 /// <param name="ObjectNames">The names of the changed objects. For jobs, the first few IDs.</param>
 public sealed record AuditRow(AuditAction Action, string Namespace, string[] ObjectNames)
 {
+    /// <summary>Follows the name of a namespace that no longer exists. No namespace can have such a name.</summary>
+    public const string DeletedSuffix = " (deleted)";
+
     /// <summary>The event's sequence number, from 1.</summary>
     public long EventNumber { get; init; }
 

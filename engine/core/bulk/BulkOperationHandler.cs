@@ -53,7 +53,8 @@ internal sealed partial class BulkOperationHandler(
         }
 
         // From here on the command cannot fail.
-        var operation = bulk.Add(start, runs.LastSeq, history.LastOutcomeNumber, leases.NextFencingToken);
+        var lastOutcome = entry.LastOutcomeBeforeMigration ?? history.LastOutcomeNumber;
+        var operation = bulk.Add(start, runs.LastSeq, lastOutcome, leases.NextFencingToken);
         RecordCancelStep(operation);
         StartUndoOrDiscard(operation);
         return Result.FromCode(ResultCode.Done, operation.Number);

@@ -11,6 +11,12 @@ public static class RetentionRules
     /// </summary>
     public const int NeverExpiresHours = ushort.MaxValue;
 
+    /// <summary>
+    /// The <see cref="OutcomeRecord.QueueOutcomeSeq"/> of an outcome that no count evicts. The exemption is in the
+    /// record, because a rule for older records would revive those that only some nodes have compacted.
+    /// </summary>
+    public const long NeverEvicted = long.MaxValue;
+
     /// <summary>Whether a run's outcome is still retained.</summary>
     /// <param name="outcome">The run's outcome.</param>
     /// <param name="steadyMs">The current time, on <see cref="ClockQueries.SteadyMs"/>.</param>
@@ -24,7 +30,7 @@ public static class RetentionRules
         }
 
         var isAboveFloors = (outcome.QueueOutcomeSeq > floorInQueue && outcome.ClusterOutcomeSeq > floorInCluster)
-            || outcome.RetentionHours == NeverExpiresHours;
+            || outcome.RetentionHours == NeverExpiresHours || outcome.QueueOutcomeSeq == NeverEvicted;
         return isAboveFloors || steadyMs < outcome.ExpiresMs - (outcome.RetentionHours * RetentionPolicy.HourMs)
             + Limits.MinRetentionMs;
     }

@@ -207,7 +207,9 @@ internal sealed partial class RunHistory(
                 ? long.MaxValue
                 : entry.SteadyMs + (outcome.RetentionHours * RetentionPolicy.HourMs),
             ClusterOutcomeSeq = LastOutcomeNumber,
-            QueueOutcomeSeq = queue.LastOutcomeNumber,
+            QueueOutcomeSeq = outcome.State.IsFinalFailure() && entry.Rules.KeepsDeadJobs
+                ? RetentionRules.NeverEvicted
+                : queue.LastOutcomeNumber,
         };
         queue.ExtendRetentionTo(entry.SteadyMs + queues.LongestRetentionMs);
         reads.Put(outcome);

@@ -85,7 +85,19 @@ public static class RuleTable
         /// <summary>A snapshot section's header has the version of its layout.</summary>
         public bool LabelsSectionVersions => rules >= Rules.Rc3;
 
-        /// <summary>A parent of children without a group becomes dead, because no client can continue it.</summary>
+        /// <summary>A parent of children without a group becomes dead, and its requeue may repeat them.</summary>
         public bool EndsUngroupedParents => rules >= Rules.Rc3;
+
+        /// <summary>No limit on the number of finished jobs evicts a job that can be requeued.</summary>
+        public bool KeepsDeadJobs => rules >= Rules.Rc3;
+
+        /// <summary>No quota rejects the requeue of a dead job, because that job was accepted before.</summary>
+        public bool RequeuesBeyondQuotas => rules >= Rules.Rc3;
+
+        /// <summary>The audit events of a deleted namespace do not belong to a new one with its name.</summary>
+        public bool RetiresAuditEvents => rules >= Rules.Rc3;
+
+        /// <summary>A job of a missing batch is not mistaken for another batch's job with the same full ID.</summary>
+        public bool ChecksBatchBeforeId => rules >= Rules.Rc3;
     }
 }

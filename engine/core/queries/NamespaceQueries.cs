@@ -52,6 +52,10 @@ public sealed class NamespaceQueries
 
     public string GetName(uint number) => _queues.GetNamespace(number).Name;
 
+    /// <summary>The name under which the audit log shows a namespace, which may have been deleted.</summary>
+    public string GetAuditName(uint number) =>
+        GetName(number) + (_queues.GetNamespace(number).IsDeleted ? AuditRow.DeletedSuffix : "");
+
     public NamespaceView? Find(string name)
     {
         if (!_queues.TryFindNamespace(name, out var ns))

@@ -7,25 +7,23 @@ internal sealed partial class RunTransitions
 {
     private static readonly ReadOnlyMemory<byte> UngroupedParentError = Encoding.UTF8.GetBytes(
         "This job submitted children under Sched 1.0.0-rc.1, and later versions cannot continue it: its handler would "
-        + "submit them again. The children are not affected. Check them, and then requeue this job to continue from "
-        + "its last saved step, or delete it.");
+        + "submit them again. The children are not affected. Check them, and then delete this job, or requeue it with "
+        + "--allow-duplicate-run to continue from its last saved step.");
 
-    /// <summary>
-    /// Makes a live parent of ungrouped children dead, once. A later requeue is the operator's own decision.
-    /// </summary>
-    public void EndIfUngroupedParent(long seq)
+    /// <summary>Ends a parent of ungrouped children, unless it has finished.</summary>
+    public void EndUngroupedParent(long seq)
     {
-        if (entry.Rules.EndsUngroupedParents && savedStates.IsUngroupedParent(seq)
-            && runs.TryGetSlot(seq, out var slot))
+        if (runs.TryGetSlot(seq, out var slot))
         {
-            savedStates.ForgetUngroupedChildren(seq);
             if (waits.FindSuspension(seq) is { HasEnded: false })
             {
                 waits.RemoveSuspension(seq);
             }
 
+            var isCancelling = runs[slot].IsCancelling;
             RevokeIfLeased(slot);
-            FinishRun(slot, RunState.Dead, UngroupedParentError);
+            FinishRun(
+                slot, isCancelling ? RunState.Cancelled : RunState.Dead, isCancelling ? default : UngroupedParentError);
         }
     }
 

@@ -268,7 +268,9 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.AlreadyFinished;
         }
 
-        if ((outcome.State == RunState.Unknown && !allowDuplicateRun) || families.IsLeftBehind(seq))
+        var isUngroupedParent = entry.Rules.EndsUngroupedParents && savedStates.IsUngroupedParent(seq);
+        if (((outcome.State == RunState.Unknown || isUngroupedParent) && !allowDuplicateRun)
+            || families.IsLeftBehind(seq))
         {
             return ResultCode.InvalidState;
         }
@@ -280,9 +282,9 @@ internal sealed partial class JobMutationHandler(
 
         var job = lookup.GetJobRecord(seq);
         var ns = queues.GetNamespace(job.NamespaceId);
-        var capacity = ignoresQuotas ? ResultCode.Done : ns.CheckJobQuota(job.Spec.SizeBytesLog2);
-        // The jobs behind a blocking job may fill the quota, and only this requeue lets them finish.
-        if (capacity != ResultCode.Done && outcome.RetentionHours != RetentionRules.NeverExpiresHours)
+        if (!entry.Rules.RequeuesBeyondQuotas && !ignoresQuotas
+            && outcome.RetentionHours != RetentionRules.NeverExpiresHours
+            && ns.CheckJobQuota(job.Spec.SizeBytesLog2) is not ResultCode.Done and var capacity)
         {
             return capacity;
         }
@@ -304,6 +306,11 @@ internal sealed partial class JobMutationHandler(
         }
 
         // From here on the requeue cannot fail.
+        if (isUngroupedParent)
+        {
+            savedStates.ForgetUngroupedChildren(seq);
+        }
+
         families.OnRequeued(seq, job.NamespaceId, startsOver);
         waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), TargetStatus.Pending);
         var isParked = families.TryReopen(seq, dueMs);
@@ -311,7 +318,6 @@ internal sealed partial class JobMutationHandler(
         ref var changed = ref runs.EditRow(slot);
         changed.DueClockEra = GetDueClockEra(dueMs, isDelay);
         changed.FirstDueMs = isParked ? entry.ClockMs : changed.FirstDueMs;
-        transitions.EndIfUngroupedParent(seq);
         return ResultCode.Done;
     }
 

@@ -106,6 +106,11 @@ internal sealed partial class SubmitHandler(
         }
 
         var batch = request.BatchName.IsEmpty ? null : batches.Index.Find(ns.Number, request.BatchName.Span);
+        if (batch is null && !request.BatchName.IsEmpty && entry.Rules.ChecksBatchBeforeId)
+        {
+            return new ItemResult(ResultCode.BatchNotFound);
+        }
+
         var key = default(NameKey);
         var isSuperseded = request.Spec.Unique is not null && keyVersions.IsSuperseded(GetVersionStamp(ns, in request));
         if (!request.Id.IsEmpty)

@@ -185,7 +185,7 @@ internal sealed class ChangeRules(ModelState state)
         }
 
         var capacity = state.Namespaces[run.Queue.Namespace].CapacityFor(run.Spec, state);
-        if (capacity != ResultCode.Done && needsQuota && !run.IsBlocking)
+        if (capacity != ResultCode.Done && state.FeatureLevel < 3 && needsQuota && !run.IsBlocking)
         {
             return capacity;
         }

@@ -189,8 +189,9 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
         run.Queue.Number ??= outcome.QueueId;
         var isNumbered = outcome.ClusterOutcomeSeq >= end.FirstInCluster
             && outcome.ClusterOutcomeSeq <= end.LastInCluster
-            && outcome.QueueOutcomeSeq >= end.FirstInQueue
-            && outcome.QueueOutcomeSeq <= end.LastInQueue
+            && (state.FeatureLevel >= 3 && end.State is RunState.Dead or RunState.Unknown
+                ? outcome.QueueOutcomeSeq == long.MaxValue
+                : outcome.QueueOutcomeSeq >= end.FirstInQueue && outcome.QueueOutcomeSeq <= end.LastInQueue)
             && numbers.Add(outcome.ClusterOutcomeSeq);
         var matchesModel = outcome.Seq == run.Seq
             && outcome.State == end.State

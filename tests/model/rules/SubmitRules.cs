@@ -178,7 +178,8 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
         old = old is not null && state.IsReserved(old) ? old : null;
         var isSame = old is not null && old.Spec.ContentHash == spec.ContentHash && spec.Child is null
             && (spec.BatchName.IsEmpty || batch is null || old.Batch == batch);
-        return isSame ? (ResultCode.Duplicate, old)
+        return batch is null && !spec.BatchName.IsEmpty && state.FeatureLevel >= 3 ? (ResultCode.BatchNotFound, null)
+            : isSame ? (ResultCode.Duplicate, old)
             : space.Versions.IsSuperseded(VersionOf(spec)) ? (ResultCode.Superseded, null)
             : old is not null ? (ResultCode.JobIdReused, old)
             : null;

@@ -629,6 +629,7 @@ internal sealed partial class ModelState
     {
         var isPushedOut = run.NumberInQueue <= run.Queue.LastOutcome - Limits.MaxOutcomesPerQueue
             || run.NumberInCluster <= LastOutcome - Limits.MaxOutcomesPerCluster;
-        return isPushedOut && ClockMs - SteppedMs >= run.EndedMs + (long)TimeSpan.FromHours(1).TotalMilliseconds;
+        return isPushedOut && run.NumberInQueue != long.MaxValue
+            && ClockMs - SteppedMs >= run.EndedMs + (long)TimeSpan.FromHours(1).TotalMilliseconds;
     }
 }

@@ -27,7 +27,7 @@ public sealed class CutShortCommandTests : IDisposable
     private static readonly JobRef[] Ids = [.. Enumerable.Range(0, Count).Select(i => new JobRef(Block.GetJob(i).Id))];
 
     private readonly FaultFreeLeader _leader = new(
-        level: FeatureLevels.Version1,
+        level: FeatureLevels.MaxSupported,
         nextBulkStep: static view => Task.FromResult(new BulkStep(view.Number, 1, Seqs, default)));
 
     private readonly List<AppliedEntry> _entries = [];

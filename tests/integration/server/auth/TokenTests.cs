@@ -432,6 +432,32 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
     }
 
     [Fact]
+    public async Task A_new_namespace_has_neither_the_channels_nor_the_audit_events_of_a_deleted_one()
+    {
+        var (admin, alerts) = (cluster.Admin, cluster.Admin.Alerts());
+        await admin.PutNamespaceAsync("reused", cancellation: Stop);
+        await admin.Queues().PutQueueAsync(new() { Namespace = "reused", Name = "secret" }, cancellationToken: Stop);
+        foreach (var (name, namespaces) in new (string, string[])[] { ("own", ["reused"]), ("both", ["reused", "x"]) })
+        {
+            V1.NotificationChannel channel =
+                new() { Name = $"reused-{name}", Webhook = "https://example.invalid/", Namespaces = { namespaces } };
+            await alerts.PutNotificationChannelAsync(new() { Channel = channel }, cancellationToken: Stop);
+        }
+
+        await admin.Queues().DeleteNamespaceAsync(new() { Name = "reused" }, cancellationToken: Stop);
+        await admin.PutNamespaceAsync("reused", cancellation: Stop);
+
+        var channels = (await alerts.ListNotificationChannelsAsync(new(), cancellationToken: Stop)).Channels;
+        await alerts.DeleteNotificationChannelAsync(new() { Name = "reused-both" }, cancellationToken: Stop);
+        var left = Assert.Single(channels, static each => each.Name.StartsWith("reused", StringComparison.Ordinal));
+        Assert.Equal(("reused-both", "x"), (left.Name, Assert.Single(left.Namespaces)));
+        var own = await admin.Cluster().ListAuditAsync(new() { Namespace = "reused" }, cancellationToken: Stop);
+        Assert.Equal(["CreateNamespace", "DeleteNamespace"], own.Events.Select(static it => $"{it.Action}"));
+        var all = await admin.Cluster().ListAuditAsync(new(), cancellationToken: Stop);
+        Assert.Equal("reused (deleted)", all.Events.Single(static it => it.Names.Contains("secret")).Namespace);
+    }
+
+    [Fact]
     public async Task Secrets_are_not_stored_on_disk_and_payloads_are_not_logged()
     {
         var secret = await cluster.TokenAsync("hidden", V1.Role.Submit);

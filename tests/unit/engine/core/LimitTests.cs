@@ -309,11 +309,11 @@ public sealed partial class LimitTests
                 && IsSeen(cluster, AckType.Fail, (n * RetentionPolicy.HourMs) - 1);
         }),
         [nameof(Limits.MinRetentionMs)] = n => InGroup(
-            cluster => !IsSeen(cluster, AckType.Fail, n, inQueue: Limits.MaxOutcomesPerQueue + 1)),
+            cluster => !IsSeen(cluster, AckType.Cancel, n, inQueue: Limits.MaxOutcomesPerQueue + 1)),
         [nameof(Limits.MaxOutcomesPerQueue)] = n => InGroup(
-            cluster => IsSeen(cluster, AckType.Fail, DayMs, inQueue: n)),
+            cluster => IsSeen(cluster, AckType.Cancel, DayMs, inQueue: n)),
         [nameof(Limits.MaxOutcomesPerCluster)] = n => InGroup(
-            cluster => IsSeen(cluster, AckType.Fail, DayMs, inGroup: n)),
+            cluster => IsSeen(cluster, AckType.Cancel, DayMs, inGroup: n)),
         [nameof(Limits.MaxRunningBulkOperations)] = n => InGroup(
             cluster => Enumerable.Range(1, (int)n).All(i => cluster.Apply(Bulk($"{i}")).Code == ResultCode.Done)),
         [nameof(Limits.MaxRunningBatchCancellations)] = n => InGroup(cluster => Enumerable.Range(1, (int)n).All(
@@ -604,6 +604,12 @@ public sealed partial class LimitTests
     }
 
     /// <summary>Whether the first job's record still exists after other jobs finish and time passes.</summary>
+    [Theory]
+    [InlineData(Limits.MaxOutcomesPerQueue + 1, 2)]
+    [InlineData(2, Limits.MaxOutcomesPerCluster + 1)]
+    public void No_number_of_finished_jobs_evicts_a_dead_job(long inQueue, long inCluster) => Assert.True(
+        InGroup(cluster => IsSeen(cluster, AckType.Fail, 13 * DayMs, inQueue, inCluster)));
+
     private static bool IsSeen(NearLimitEngine cluster, AckType ackType, long atMs, long inQueue = 2, long inGroup = 2)
     {
         cluster.Submit(1);

@@ -31,6 +31,36 @@ public sealed class NamespaceTests : IDisposable
     }
 
     [Fact]
+    public void The_events_of_a_namespace_that_was_deleted_before_level_3_are_retired_when_the_level_rises()
+    {
+        using var cluster = new KeyedEngine(FeatureLevels.Version1);
+        cluster.Apply(new PutNamespace("shop", CreateQueues: null));
+        cluster.Apply(new PutQueue("shop", "old", RunPolicy.Unset));
+        cluster.Apply(new DeleteNamespace("shop"));
+        cluster.Apply(new PutNamespace("shop", CreateQueues: null));
+        Assert.Equal(4, cluster.Engine.Cluster.ListAuditEvents("shop", long.MaxValue, 9).Count);
+
+        cluster.RaiseFeatureLevel();
+        cluster.Advance(0);
+
+        Assert.Equal(
+            ["shop", "shop", "shop (deleted)", "shop (deleted)"],
+            cluster.Engine.Cluster.ListAuditEvents("", long.MaxValue, 4).Select(static row => row.Namespace));
+    }
+
+    [Fact]
+    public void A_job_of_a_missing_batch_is_no_duplicate_of_a_job_with_the_same_full_id()
+    {
+        using var cluster = new KeyedEngine();
+        var job = KeyedEngine.Job("") with { Id = "a/b/c"u8.ToArray() };
+        cluster.Submit(job);
+
+        var result = cluster.SubmitOne(job with { BatchName = "a/b"u8.ToArray() });
+
+        Assert.Equal(new ItemResult(ResultCode.BatchNotFound), result);
+    }
+
+    [Fact]
     public void A_queue_is_created_only_for_a_job_that_moves_there()
     {
         var answer = Assert.Single(_engine.Apply(0, new MoveJobs("default", [new JobRef("none"u8.ToArray())], "typo")));

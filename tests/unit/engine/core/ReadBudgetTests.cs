@@ -157,7 +157,7 @@ public sealed class ReadBudgetTests : IDisposable
     private static SubmitJobs Submit(Func<int, NewJob> job) =>
         new(Namespace, ["q"], [.. Enumerable.Range(0, Count).Select(job)]);
 
-    private void StartWithLargeJobs(int level = FeatureLevels.Version1)
+    private void StartWithLargeJobs(int level = FeatureLevels.Version1Rc3)
     {
         _cluster.FeatureLevel = level;
         Apply(ModelCheckedEngine.Genesis with { Level = level });

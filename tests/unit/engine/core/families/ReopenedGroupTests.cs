@@ -174,7 +174,6 @@ public sealed class ReopenedGroupTests : IDisposable
         _cluster.SetQuotas(new NamespaceLimits(Jobs: 1));
 
         _cluster.RequeueJob(Parent);
-        Assert.Equal(ResultCode.JobQuota, _cluster.RequeueJob(child).Code);
         _cluster.ApplyAllSteps();
 
         Assert.Equal(RunState.Ready, _cluster.GetState(child));

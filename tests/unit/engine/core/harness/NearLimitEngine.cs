@@ -11,7 +11,7 @@ internal sealed class NearLimitEngine : IDisposable
 {
     private readonly JobEngine _engine;
 
-    public NearLimitEngine(int featureLevel = FeatureLevels.Version1)
+    public NearLimitEngine(int featureLevel = FeatureLevels.Version1Rc3)
     {
         _engine = new JobEngine(Store);
         Apply(ModelCheckedEngine.Genesis with { Level = featureLevel });

@@ -69,16 +69,48 @@ public sealed class Rc1MigrationTests : IDisposable
         Assert.Equal(0, _cluster.GetUsedBytes());
     }
 
-    [Fact]
-    public void A_parent_that_was_already_dead_shows_the_reason_before_it_runs_again()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_requeue_must_allow_a_duplicate_run_even_in_the_entry_that_raises_the_level(bool wasDead)
     {
-        _cluster.AckLease(_lease, AckType.Fail);
+        if (wasDead)
+        {
+            _cluster.AckLease(_lease, AckType.Fail);
+        }
+
+        _cluster.RaiseFeatureLevel();
+
+        var requeue = new RequeueJobs(Namespace, Ids(Parent), AllowDuplicateRun: false);
+        for (var i = 0; i < 2; i++)
+        {
+            var result = _cluster.Apply(requeue).Items[0];
+            Assert.Equal((ResultCode.InvalidState, RunState.Dead, Parent), (result.Code, result.State, result.RunSeq));
+        }
+
+        Assert.Equal(RunState.Ready, _cluster.RequeueJob(Parent).State);
+    }
+
+    [Fact]
+    public void A_bulk_delete_of_dead_jobs_that_raises_the_level_spares_the_parent()
+    {
+        _cluster.RaiseFeatureLevel();
+        var dead = new BulkScope("", 1 << (int)RunState.Dead, IsFailedOnly: false);
+
+        var bulk = _cluster.Apply(new StartBulkOperation(Namespace, "d", new(BulkKind.Delete), dead, default));
+
+        Assert.Equal(ResultCode.Done, _cluster.Apply(new BulkStep(bulk.ReturnValue, 1, [Parent], default)).Code);
+        Assert.Equal(RunState.Dead, _cluster.GetState(Parent));
+    }
+
+    [Fact]
+    public void A_parent_that_is_being_cancelled_becomes_cancelled()
+    {
+        _cluster.CancelJob(Parent);
+
         Upgrade();
 
-        _cluster.RequeueJob(Parent);
-        Assert.Equal(RunState.Dead, _cluster.GetState(Parent));
-        _cluster.RequeueJob(Parent);
-        Assert.Equal(RunState.Ready, _cluster.GetState(Parent));
+        Assert.Equal(RunState.Cancelled, _cluster.GetState(Parent));
     }
 
     [Fact]
@@ -113,7 +145,7 @@ public sealed class Rc1MigrationTests : IDisposable
         }
 
         Assert.False(cluster.Engine.State.Waits.HasEvents);
-        Assert.Equal(Count, cluster.Lease(Count).Length);
+        Assert.Equal(Count, cluster.QueueView.ReadyCount);
     }
 
     private void SuspendForChild() => Assert.Equal(ResultCode.Done, _cluster.Apply(
