@@ -96,6 +96,7 @@ public sealed class ReferenceModel
             {
                 if (GetAppliedPart(commands[i], results[i], isFirst: i == 0) is { } command)
                 {
+                    _state.IsCancelById = command is CancelJobs;
                     var before = _audit.Look(command);
                     Check(command, results[i], reader, facts);
                     _audit.Note(command, results[i], header.Callers?[i] ?? "", before);

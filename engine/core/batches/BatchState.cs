@@ -56,7 +56,7 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
     public long[] FinishedCountsByState { get; set; } = new long[RunStateCount];
 
     /// <summary>
-    /// The number of jobs that were cancelled while Dead or Unknown. These jobs do not make the batch fail.
+    /// The number of jobs that were cancelled by ID while Dead or Unknown. These jobs do not make the batch fail.
     /// </summary>
     public long CancelledDeadJobCount { get; set; }
 

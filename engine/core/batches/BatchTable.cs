@@ -132,7 +132,7 @@ internal sealed partial class BatchTable : IDisposable
     /// </summary>
     /// <param name="seq">The job.</param>
     /// <param name="state">The previous outcome, which is removed from the batch's counts.</param>
-    /// <param name="isDismissed">Whether the new outcome is <see cref="RunState.Cancelled"/>.</param>
+    /// <param name="isDismissed">Whether the job no longer makes its batch fail.</param>
     /// <param name="wasBlocking">Whether the job blocked its key.</param>
     public void RemoveOutcome(long seq, RunState state, bool isDismissed, bool wasBlocking)
     {

@@ -112,7 +112,7 @@ internal sealed partial class RunHistory(
     /// on-dead follow-up.
     /// </summary>
     /// <param name="outcome">The outcome.</param>
-    /// <param name="isDismissed">Whether the new outcome is <see cref="RunState.Cancelled"/>.</param>
+    /// <param name="isDismissed">Whether the job no longer makes its batch fail.</param>
     /// <returns>Whether the follow-up was still pending.</returns>
     public bool InvalidateOutcome(in OutcomeRecord outcome, bool isDismissed = false)
     {

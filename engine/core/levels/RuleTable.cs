@@ -94,6 +94,9 @@ public static class RuleTable
         /// <summary>No quota rejects the requeue of a dead job, because that job was accepted before.</summary>
         public bool RequeuesBeyondQuotas => rules >= Rules.Rc3;
 
+        /// <summary>Only a cancel by ID lets a batch succeed without its dead job. No other removal does.</summary>
+        public bool DismissesOnlyById => rules >= Rules.Rc3;
+
         /// <summary>The audit events of a deleted namespace do not belong to a new one with its name.</summary>
         public bool RetiresAuditEvents => rules >= Rules.Rc3;
 

@@ -20,7 +20,7 @@ internal sealed partial class JobMutationHandler
                 ? new ItemResult(ResultCode.JobNotFound)
                 : IsForbiddenToChangeJob(seq) && batches.FindByScheduleRun(seq) is null
                     ? new ItemResult(ResultCode.CommandRoleRequired)
-                : Cancel(seq, cancel.Force);
+                : Cancel(seq, cancel.Force, isById: true);
         }
 
         return new Result(ResultCode.Done, results, []);
@@ -73,7 +73,7 @@ internal sealed partial class JobMutationHandler
         return new Result(ResultCode.Done, isHeld ? CancelWithPredecessors(holder, cancel.Owner) : [], []);
     }
 
-    public ItemResult Cancel(long seq, bool isForced)
+    public ItemResult Cancel(long seq, bool isForced, bool isById = false)
     {
         // Cancelling a run also cancels the jobs that it added to its batch.
         var batch = batches.FindByScheduleRun(seq);
@@ -86,7 +86,7 @@ internal sealed partial class JobMutationHandler
         if (!runs.LiveSeqs[seq])
         {
             var result = history.TryFindOutcome(seq, out var outcome)
-                && !(hasLiveBatchJobs && outcome.State == RunState.Succeeded) ? CancelFinishedJob(in outcome)
+                && !(hasLiveBatchJobs && outcome.State == RunState.Succeeded) ? CancelFinishedJob(in outcome, isById)
                 : (hasLiveBatchJobs || undo.IsRetained(seq)) && lookup.TryGetReservedResult(seq, out var run) ? run
                 : new ItemResult(ResultCode.JobNotFound);
 
@@ -147,7 +147,7 @@ internal sealed partial class JobMutationHandler
         transitions.FinishWithoutRow(job.InitialTicket, state, RunState.Cancelled, isDeleted, replacedBy);
     }
 
-    private ItemResult CancelFinishedJob(in OutcomeRecord outcome)
+    private ItemResult CancelFinishedJob(in OutcomeRecord outcome, bool isById)
     {
         if (outcome.State is RunState.Succeeded or RunState.Expired)
         {
@@ -156,7 +156,7 @@ internal sealed partial class JobMutationHandler
 
         if (outcome.State != RunState.Cancelled)
         {
-            transitions.ReplaceOutcome(in outcome, RunState.Cancelled);
+            transitions.ReplaceOutcome(in outcome, RunState.Cancelled, isById);
         }
 
         return new ItemResult(ResultCode.Done, outcome.Seq, RunState.Cancelled, outcome.FencingToken);

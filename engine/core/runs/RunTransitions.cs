@@ -223,7 +223,7 @@ internal sealed partial class RunTransitions(
     }
 
     /// <summary>Replaces a dead run's outcome. Readers see only the newest outcome.</summary>
-    public void ReplaceOutcome(in OutcomeRecord outcome, RunState state)
+    public void ReplaceOutcome(in OutcomeRecord outcome, RunState state, bool isCancelById = false)
     {
         Invariant.Holds(outcome.State != state);
         if (state == RunState.Succeeded)
@@ -232,7 +232,8 @@ internal sealed partial class RunTransitions(
         }
 
         // Unknown and Dead are the same death, which gets one follow-up.
-        var wasPending = history.InvalidateOutcome(in outcome, isDismissed: state == RunState.Cancelled);
+        var wasPending = history.InvalidateOutcome(
+            in outcome, isDismissed: entry.Rules.DismissesOnlyById ? isCancelById : state == RunState.Cancelled);
         var hasFollowedUp = state == RunState.Dead && outcome.HasOnDead && !wasPending;
         WriteOutcome(outcome with { State = state, OnDeadOutcomeSeq = hasFollowedUp ? outcome.ClusterOutcomeSeq : 0 });
         ready.BlockOrReleaseKey(outcome.Seq, state);

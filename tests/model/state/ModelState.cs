@@ -17,6 +17,9 @@ internal sealed partial class ModelState
 
     public bool IsBootstrapped { get; set; }
     public int FeatureLevel { get; set; }
+
+    /// <summary>Whether the current command cancels jobs by their IDs.</summary>
+    public bool IsCancelById { get; set; }
     public HashKey HashKey { get; set; }
     public long ClockMs { get; set; }
     public long WheelTimeMs { get; set; }
@@ -340,7 +343,7 @@ internal sealed partial class ModelState
         {
             (opened.IsClosed, opened.IsDone, opened.RunStartedMs) = (true, false, ClockMs - run.RunMs);
         }
-        else if (!run.IsLive && state == RunState.Cancelled)
+        else if (!run.IsLive && state == RunState.Cancelled && (IsCancelById || FeatureLevel < 3))
         {
             run.Batch?.Dismissed.Add(run);
         }

@@ -37,10 +37,12 @@ public sealed class BatchOutcomeTests : IDisposable
 
     [Theory]
     [InlineData("fail", "cancel x", false)]
-    [InlineData("fail", "delete x", false)]
+    [InlineData("fail", "delete x", true)]
+    [InlineData("fail", "bulk all cancel; bulk-step 1 3 last", true)]
+    [InlineData("fail", "bulk all delete; bulk-step 1 3 last", true)]
     [InlineData("fail", "requeue x; cancel x", true)]
     [InlineData("retry", "cancel x", true)]
-    public void Only_a_job_that_is_cancelled_while_dead_lets_the_batch_succeed(string ack, string change, bool fails)
+    public void Only_a_dead_job_that_is_cancelled_by_id_lets_the_batch_succeed(string ack, string change, bool fails)
     {
         _engine.Apply($"{Open}; submit q id=a batch=b; submit q id=x batch=b; close-batch b");
         _engine.RunNext("success");
@@ -48,6 +50,7 @@ public sealed class BatchOutcomeTests : IDisposable
 
         _engine.Apply(change);
 
+        Assert.Equal(0, _engine.Engine.Queues.GetView(1).DeadCount);
         Assert.Equal(fails ? [OnBatchEnd] : [OnBatchEnd, OnBatchSuccess], _engine.Callbacks);
     }
 
