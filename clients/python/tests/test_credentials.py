@@ -76,5 +76,19 @@ async def test_no_error_shows_a_misplaced_secret(url: str, monkeypatch: pytest.M
     assert "No such file" in await failure_of(url)
 
 
+@pytest.mark.parametrize("variable", ["SCHED_CA_FILE", "SCHED_NAMESPACE"])
+async def test_no_error_shows_a_token_in_another_variable(
+    tls_proxy: Proxy, monkeypatch: pytest.MonkeyPatch, variable: str
+) -> None:
+    monkeypatch.setenv(variable, TOKEN)
+
+    assert "***" in await failure_of(tls_proxy.url)
+
+
+async def test_an_error_keeps_an_id_that_resembles_a_password(sched: AsyncSched) -> None:
+    with pytest.raises(SchedError, match="welcome:anna@example"):
+        await sched.call("GET", "/v1/jobs/welcome:anna@example")
+
+
 def test_the_keep_alive_process_survives_an_unusable_token(url: str) -> None:
     assert not send_keep_alive(url, "session", 1, f"{TOKEN}\nold", "")

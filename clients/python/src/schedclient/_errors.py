@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from ._contract import RETRYABLE_BY_REASON
 from ._durations import Duration, to_timedelta
 from ._models import JobInfo
+from ._scalars import redact_tokens
 
 if TYPE_CHECKING:
     from ._waits import ChildOutcome
@@ -30,7 +31,7 @@ class SchedError(Exception):
     def __init__(
         self, message: str, reason: str = "", metadata: Mapping[str, str] | None = None, code: int = UNKNOWN
     ) -> None:
-        super().__init__(message)
+        super().__init__(redact_tokens(message))
         self.reason = reason
         self.metadata = dict(metadata or {})
         self.code = code

@@ -14,12 +14,18 @@ _NOT_ZERO = frozenset(
     )
 )
 
-_SECRET = re.compile(r"sched_[\w-]{43}|[^/\s']+:[^/\s]+(?=@)")
+_TOKEN = re.compile(r"sched_[\w-]{43}")
+_USER_INFO = re.compile(r"[^/\s']+:[^/\s]+(?=@)")
+
+
+def redact_tokens(text: str) -> str:
+    """Hides API tokens. Unlike ``redact``, it suits any text, because it keeps IDs such as 'welcome:anna@example'."""
+    return _TOKEN.sub("***", text)
 
 
 def redact(text: str) -> str:
     """Hides a URL's user and password, and an API token that was given instead of a path or URL."""
-    return _SECRET.sub("***", text)
+    return redact_tokens(_USER_INFO.sub("***", text))
 
 
 def check_text(name: str, value: object) -> str:

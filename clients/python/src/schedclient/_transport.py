@@ -297,7 +297,7 @@ class Transport:
         except OSError as error:
             if self._trust is None:
                 message = f"Cannot read certificates from '{self.ca_file}' (ca_file or SCHED_CA_FILE): {error}."
-                raise SchedError(message) from error
+                raise SchedError(message) from None  # The cause would show the path without redaction.
         return self._trust
 
     async def _while_alive(self, node: _Node, operation: Awaitable[T], timeout: float) -> T:
