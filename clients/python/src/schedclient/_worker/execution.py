@@ -15,6 +15,7 @@ from .._core import Handler
 from .._errors import ChildFailed, Fail, RateLimited, Snooze, UnreadablePayload
 from .._models import Json
 from .context import CURRENT_JOB, RunMiddleware
+from .exits import await_until_exit, call_until_exit
 from .inbox import Inbox
 from .lease import Lease
 from .middleware import await_on_loop, run_coroutine, run_function
@@ -99,7 +100,7 @@ class Execution:
             return None
         with self._scope():
             try:
-                attempt = run_coroutine(self._middleware, self._lease.context, self._call)
+                attempt = run_coroutine(self._middleware, self._lease.context, lambda: await_until_exit(self._call()))
                 return self._success(await self._await(attempt))
             except BaseException as error:  # Even sys.exit() ends only the job. It would otherwise stop the event loop.
                 return self._failure(error)
@@ -114,9 +115,9 @@ class Execution:
                 return self._failure(error)
 
     def _block(self) -> Any:
-        result = self._call()
+        result = call_until_exit(self._call)
         if inspect.isawaitable(result):  # A decorator has hidden that the handler is a coroutine function.
-            return await_on_loop(self._await(result), self._loop)
+            return await_on_loop(self._await(await_until_exit(result)), self._loop)
         return result
 
     async def _await(self, awaitable: Awaitable[Any]) -> Any:
@@ -172,8 +173,6 @@ class Execution:
             if isinstance(error, RateLimited):
                 pause = {"retry_after": error.retry_after, "whole_queue": error.whole_queue}
                 return {"rate_limited": {**pause, "message": _shorten(error.reason)}}
-            if isinstance(error, SystemExit) and not error.code:
-                return {"success": None}
             _tracing.record_failure(error)
             if isinstance(error, UnreadablePayload):
                 log.error("Job %s waits for another build. %s", self._lease.context.id, error)

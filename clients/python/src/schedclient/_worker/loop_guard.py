@@ -2,29 +2,60 @@
 
 import asyncio
 from collections.abc import Callable
-from contextvars import Context
 from typing import Any
 
 from .context import CURRENT_JOB, JobContext
 from .settings import log
 
 # The methods through which callbacks and the steps of tasks are scheduled, and the position of their callback.
-_SCHEDULERS = {"call_soon": 0, "call_soon_threadsafe": 0, "call_later": 1, "call_at": 1}
+_SCHEDULERS = {
+    "call_soon": 0,
+    "call_soon_threadsafe": 0,
+    "call_later": 1,
+    "call_at": 1,
+    "add_reader": 1,
+    "add_writer": 1,
+}
+
+# The methods that would break the other jobs, and what they do.
+_FORBIDDEN = {"stop": "stop the event loop", "shutdown_default_executor": "shut down the default executor"}
+
+
+def run_despite_exits(future: asyncio.Future[None]) -> None:
+    """Runs the worker's own loop until the future is done. Nothing else stops it, wherever it comes from."""
+    loop, has_finished = future.get_loop(), False
+
+    def finish(_: object) -> None:
+        nonlocal has_finished
+        has_finished = True
+        loop.stop()
+
+    future.add_done_callback(finish)
+    while not has_finished:
+        try:
+            loop.run_forever()
+        except (SystemExit, KeyboardInterrupt) as error:
+            log.warning("A task or callback has raised %r. The worker continues.", error, exc_info=True)
+    future.result()
 
 
 def guard_loop(loop: asyncio.AbstractEventLoop) -> None:
-    """asyncio stops for a SystemExit or KeyboardInterrupt in any task or callback, and has no hook against that."""
+    """asyncio stops for a SystemExit or KeyboardInterrupt in any task or callback, and has no hook against that.
+
+    An application must still be able to stop its own loop, so only what runs with a job's context variables is guarded.
+    """
     if "stop" not in vars(loop):
         guarded = {name: _guard_scheduler(getattr(loop, name), index) for name, index in _SCHEDULERS.items()}
-        vars(loop).update(guarded, stop=_guard_stop(loop.stop))
+        vars(loop).update(guarded | {name: _forbid(getattr(loop, name), action) for name, action in _FORBIDDEN.items()})
 
 
 def _guard_scheduler(schedule: Callable[..., Any], index: int) -> Callable[..., Any]:
-    def guarded(*args: Any, context: Context | None = None, **named: Any) -> Any:
+    def guarded(*args: Any, **named: Any) -> Any:
+        context = named.get("context")
         job = CURRENT_JOB.get(None) if context is None else context.get(CURRENT_JOB)
-        if job is None or named:
-            return schedule(*args, context=context, **named)
-        return schedule(*args[:index], _run_callback, job, *args[index:], context=context)
+        if job is None or len(args) <= index:
+            return schedule(*args, **named)
+        return schedule(*args[:index], _run_callback, job, *args[index:], **named)
 
     return guarded
 
@@ -37,10 +68,10 @@ def _run_callback(job: JobContext, callback: Callable[..., object], *args: Any) 
         log.warning("A task or callback of job %s has raised %r. The worker continues.", job.id, error)
 
 
-def _guard_stop(stop: Callable[[], None]) -> Callable[[], None]:
-    def guarded() -> None:
+def _forbid(method: Callable[..., Any], action: str) -> Callable[..., Any]:
+    def guarded(*args: Any, **named: Any) -> Any:
         if CURRENT_JOB.get(None) is not None:
-            raise RuntimeError("A job cannot stop the event loop, which other jobs share. Return from the handler.")
-        stop()
+            raise RuntimeError(f"A job cannot {action}, which other jobs share. Return from the handler.")
+        return method(*args, **named)
 
     return guarded

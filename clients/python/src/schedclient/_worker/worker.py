@@ -19,6 +19,7 @@ from .context import RunMiddleware
 from .deadlocks import watch_waits
 from .host import HandlerHost
 from .keep_alive import KeepAlive
+from .loop_guard import run_despite_exits
 from .poller import QueuePoller
 from .schedules import ScheduleSet
 from .settings import LOST_SLOTS_EXIT_CODE, WorkerOptions, WorkerSettings, log
@@ -150,7 +151,7 @@ def run_in_new_loop(worker: Worker) -> None:
         loop = runner.get_loop()
         try:
             with worker._in_foreground():
-                loop.run_until_complete(worker._when_stopped(loop))
+                run_despite_exits(worker._when_stopped(loop))
         finally:
             worker.stop()
             loop.run_until_complete(worker._when_stopped(loop))
