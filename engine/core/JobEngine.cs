@@ -310,7 +310,7 @@ public sealed partial class JobEngine : IDisposable
             _rc1Migration.Run();
         }
 
-        if (Rules.RetiresAuditEvents && !earlier.RetiresAuditEvents)
+        if (Rules.RetiresDeletedNamespaces && !earlier.RetiresDeletedNamespaces)
         {
             State.AuditLog.RetireDeletedNamespaces();
         }

@@ -161,6 +161,11 @@ public sealed class ReferenceModel
             case Genesis or NewTerm or ResumeCluster or RecordAuditEvent or PutNamespace or DeleteNamespace or PutQueue
                 or PauseQueue or DeleteQueue:
                 _bootstrap.Check(command, result, effects);
+                if (command is DeleteNamespace delete && result.Code == ResultCode.Done && _state.FeatureLevel >= 3)
+                {
+                    _alerts.Retire(delete.Name);
+                }
+
                 Note(command, result);
                 break;
             case RequeueJobs or RescheduleJobs or MoveJobs or DeleteJobs:

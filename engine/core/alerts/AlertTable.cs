@@ -38,6 +38,17 @@ internal sealed class AlertTable : ISnapshotPart
         return Result.FromCode(ResultCode.Done, _firingAlertsByKey.Count);
     }
 
+    /// <summary>Relabels the alerts of a deleted namespace. They then resolve, unseen by a new one.</summary>
+    public void RetireNamespace(string ns)
+    {
+        foreach (var alert in FiringAlerts.Where(alert => alert.Key.Namespace == ns))
+        {
+            var key = alert.Key with { Namespace = ns + AuditRow.DeletedSuffix };
+            _firingAlertsByKey.Remove(alert.Key);
+            _firingAlertsByKey[key] = alert with { Key = key };
+        }
+    }
+
     public Result SetSilenced(SilenceAlert silence)
     {
         if (!_firingAlertsByKey.TryGetValue(silence.Key, out var existing))

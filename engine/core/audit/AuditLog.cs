@@ -51,7 +51,7 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
             });
         }
 
-        if (row.Action == AuditAction.DeleteNamespace && entry.Rules.RetiresAuditEvents)
+        if (row.Action == AuditAction.DeleteNamespace && entry.Rules.RetiresDeletedNamespaces)
         {
             RetireDeletedNamespaces();
         }

@@ -132,6 +132,10 @@ public sealed record DeleteNamespace(string Name) : Command
         if (result.Code == ResultCode.Done)
         {
             engine.CalendarHandler.RemoveAllInNamespace(Name);
+            if (engine.Rules.RetiresDeletedNamespaces)
+            {
+                engine.State.Alerts.RetireNamespace(Name);
+            }
         }
 
         return result;

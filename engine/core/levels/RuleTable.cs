@@ -97,8 +97,8 @@ public static class RuleTable
         /// <summary>Only a cancel by ID lets a batch succeed without its dead job. No other removal does.</summary>
         public bool DismissesOnlyById => rules >= Rules.Rc3;
 
-        /// <summary>The audit events of a deleted namespace do not belong to a new one with its name.</summary>
-        public bool RetiresAuditEvents => rules >= Rules.Rc3;
+        /// <summary>A deleted namespace's audit events and alerts do not belong to a new one with its name.</summary>
+        public bool RetiresDeletedNamespaces => rules >= Rules.Rc3;
 
         /// <summary>A job of a missing batch is not mistaken for another batch's job with the same full ID.</summary>
         public bool ChecksBatchBeforeId => rules >= Rules.Rc3;

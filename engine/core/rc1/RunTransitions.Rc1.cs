@@ -8,7 +8,7 @@ internal sealed partial class RunTransitions
     private static readonly ReadOnlyMemory<byte> UngroupedParentError = Encoding.UTF8.GetBytes(
         "This job submitted children under Sched 1.0.0-rc.1, and later versions cannot continue it: its handler would "
         + "submit them again. The children are not affected. Check them, and then delete this job, or requeue it with "
-        + "--allow-duplicate-run to continue from its last saved step.");
+        + "--allow-duplicate-run. It then skips its finished steps, but submits all its children again.");
 
     /// <summary>Ends a parent of ungrouped children, unless it has finished.</summary>
     public void EndUngroupedParent(long seq)

@@ -12,6 +12,13 @@ internal sealed class AlertRules
     private readonly List<long> _notices = [];
     private long _lastNotice;
 
+    public void Retire(string space)
+    {
+        AlertKey[] keys = [.. _open.Where(key => key.Namespace == space)];
+        _open.ExceptWith(keys);
+        _open.UnionWith(keys.Select(key => key with { Namespace = $"{space} (deleted)" }));
+    }
+
     public void Check(Command command, Result result)
     {
         if (command is SilenceAlert quiet)

@@ -49,6 +49,19 @@ public sealed class NamespaceTests : IDisposable
     }
 
     [Fact]
+    public void The_alerts_of_a_deleted_namespace_leave_its_name()
+    {
+        Put(new PutNamespace("shop", CreateQueues: null));
+        Alert[] alerts = [new(new("shop", "NO_WORKERS", "q"), 0, 1), new(new("default", "NO_WORKERS", "q"), 0, 1)];
+        _engine.Apply(0, new ChangeAlerts(alerts, []));
+
+        _engine.Apply(0, new DeleteNamespace("shop"));
+
+        Assert.Equal(
+            ["default", "shop (deleted)"], _engine.Engine.Cluster.FiringAlerts.Select(static it => it.Key.Namespace));
+    }
+
+    [Fact]
     public void A_job_of_a_missing_batch_is_no_duplicate_of_a_job_with_the_same_full_id()
     {
         using var cluster = new KeyedEngine();
