@@ -124,7 +124,7 @@ def check_latest_level(cluster, old):
     """Raises the level. Only the parents of 1.0.0-rc.1 may change, and a restart must change nothing."""
     parents = [job["id"] for name, job in old.items() if name.startswith("job ") and job.get("step") == "children"]
     cluster.api("calendars", {"name": "first-change", "dates": ["2040-01-01"]})  # This suffices for 1.0.0-rc.1.
-    assert not parents or cluster.level == _LATEST_LEVEL
+    until(lambda: not parents or cluster.level == _LATEST_LEVEL, "every node to apply the first change")
     while cluster.level < _LATEST_LEVEL:
         cluster.finalize()
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import state
-from cluster import THIS_BUILD, Cluster, Node, copy, hash_files
+from cluster import THIS_BUILD, Cluster, Node, copy, hash_files, until
 from recording import RECORDINGS, restore, unpack
 
 SCHEDD, SCHEDCTL = THIS_BUILD / "schedd", THIS_BUILD / "schedctl"
@@ -105,17 +105,16 @@ def test_a_new_member_does_not_replay_rc1_under_later_rules(recorded, directory)
 def test_a_fallback_to_a_corrupt_checkpoint_commits_nothing(recorded):
     cluster, _ = recorded
     data = install(cluster, "checkpoint-and-log")
-    cluster.start(THIS_BUILD)
-    cluster.checkpoint()
+    cluster.start(THIS_BUILD, "--checkpoint-entries", "10", "--checkpoint-min-interval-ms", "0")
+    state.fill(cluster, "new-")
+    until(lambda: cluster.nodes[0].log.read_text().count("Wrote checkpoint") > 1, "two checkpoints")
     cluster.stop()
-    snapshots = list(data.glob("checkpoints/*/engine"))
-    for path in snapshots:
+    for path in data.glob("checkpoints/*/engine"):
         path.write_bytes(path.read_bytes()[:-1])
     current = (data / "CURRENT").read_bytes()
 
     cluster.nodes[0].start(THIS_BUILD)
 
-    assert len(snapshots) == 2
     assert "Both checkpoints" in cluster.nodes[0].wait_for_exit()[1]
     assert (data / "CURRENT").read_bytes() == current
 
