@@ -8,6 +8,7 @@ namespace Sched.Tests.Integration.Server;
 public sealed class StartupErrorTests
 {
     private const int CouldNotStart = 1;
+    private const int UnsupportedFormat = 72;
     private const int WrongSettings = 2;
 
     [Theory]
@@ -85,14 +86,15 @@ public sealed class StartupErrorTests
         using var cluster = new ScheddCluster(1);
         var node = cluster[0];
         Directory.CreateDirectory(node.Directory);
-        foreach (var mark in (string[])["", "{", "null", """{"Format":99}""", """{"Format":2,"ClusterIe":"1"}"""])
+        string[] corrupt = ["", "{", "null", """{"Format":15,"ClusterIe":"1"}"""];
+        foreach (var mark in corrupt.Append("""{"Format":99}""").Append("""{"Format":2}"""))
         {
             await File.WriteAllTextAsync(
                 Path.Combine(node.Directory, "node.json"), mark, TestContext.Current.CancellationToken);
 
             var (code, text) = await ScheddProcess.RunAsync([.. node.Identity, "--bootstrap"]);
 
-            Assert.Equal(CouldNotStart, code);
+            Assert.Equal(corrupt.Contains(mark) ? CouldNotStart : UnsupportedFormat, code);
             Assert.Contains("node.json", text, StringComparison.Ordinal);
             Assert.DoesNotContain("   at ", text, StringComparison.Ordinal);
         }
