@@ -93,9 +93,14 @@ internal static class NodeCommand
         var parentEnded = raw.ExitsWithParent ? ParentProcessMonitor.Start() : CancellationToken.None;
         try
         {
-            return backup is null ? await NodeRunner.RunAsync(settings, raw, parentEnded)
-                : await RestoreCommand.RestoreAsync(backup, settings.DataDirectory, terminal, isInspection: true)
-                    is not 0 and var code ? code
+            if (backup is null)
+            {
+                return await NodeRunner.RunAsync(settings, raw, parentEnded);
+            }
+
+            var code = await RestoreCommand.RestoreAsync(backup, settings.DataDirectory, terminal, isInspection: true);
+            return code != 0
+                ? code
                 : await NodeRunner.RunAsync(DevSettings.ForOpenedBackup(settings), raw, parentEnded);
         }
         finally

@@ -129,15 +129,15 @@ internal sealed partial class JobEndpoint
         (RunState.Unknown, RequeueJobs { AllowDuplicateRun: false } or RescheduleJobs { AllowDuplicateRun: false }) =>
             "its worker was lost, and it may have already run. To run it again, set allow_duplicate_run "
             + "(--allow-duplicate-run)",
-        _ when IsParentOfRc1(result.RunSeq) =>
+        _ when IsUngroupedParent(result.RunSeq) =>
             "it has submitted children under Sched 1.0.0-rc.1, and its handler may submit them again. Check them, and "
             + "then set allow_duplicate_run (--allow-duplicate-run)",
         _ => "its parent has already acted on its outcome, or is being cancelled. To run it again, start the parent "
             + "over: schedctl job requeue --start-over",
     };
 
-    private bool IsParentOfRc1(long seq) =>
-        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { ChildCount: > 0, GroupCount: 0 };
+    private bool IsUngroupedParent(long seq) =>
+        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { HasUngroupedChildren: true };
 
     private ChangeResult ToJobResult(
         string id, ApiError? error, Queue<ItemResult> itemResults, NamespaceErrors rejections, Command? command)

@@ -4,9 +4,9 @@ namespace Sched.Engine;
 internal sealed partial class SavedStateTable
 {
     public long[] ListUngroupedParents() =>
-        [.. _rowsBySeq.Values.Where(HasUngroupedChildren).Select(static row => row.RunSeq)];
+        [.. _rowsBySeq.Values.Where(static row => row.HasUngroupedChildren).Select(static row => row.RunSeq)];
 
-    public bool IsUngroupedParent(long seq) => Find(seq) is { } row && HasUngroupedChildren(row);
+    public bool IsUngroupedParent(long seq) => Find(seq) is { HasUngroupedChildren: true };
 
     /// <summary>Counts a child, and pins it while its parent can run again.</summary>
     public void AddUngroupedChild(long parent, uint ns, long child)
@@ -19,14 +19,12 @@ internal sealed partial class SavedStateTable
     /// <summary>Makes such a parent an ordinary job. Does nothing for other jobs.</summary>
     public void ForgetUngroupedChildren(long parent)
     {
-        if (Find(parent) is { } row && HasUngroupedChildren(row))
+        if (Find(parent) is { HasUngroupedChildren: true } row)
         {
             pins.Release(parent, GetPinGroup(row));
             Put(row with { ChildCount = 0 });
         }
     }
-
-    private static bool HasUngroupedChildren(SavedStateView row) => row is { ChildCount: > 0, GroupCount: 0 };
 
     // Pins are released gradually, so each start needs its own group. Positive groups belong to waits.
     private static long GetPinGroup(SavedStateView row) => -row.Generation;

@@ -60,6 +60,9 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
     /// <summary>Whether only a worker that reads saved state can continue the run.</summary>
     public bool HasStateOrGroups => HasState || GroupCount > 0;
 
+    /// <summary>Whether the job has submitted children under 1.0.0-rc.1, which had no groups.</summary>
+    public bool HasUngroupedChildren => ChildCount > 0 && GroupCount == 0;
+
     internal long GroupReferenceCount =>
         (GroupCount * Limits.ReferencesPerGroup) + (ChildCount * Limits.ReferencesPerChild);
 

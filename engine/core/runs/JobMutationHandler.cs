@@ -84,7 +84,7 @@ internal sealed partial class JobMutationHandler(
         }
 
         var discardsState = startsOver
-            && (savedStates.Find(seq) is { HasStateOrGroups: true } or { ChildCount: > 0 }
+            && (savedStates.Find(seq) is { HasStateOrGroups: true } or { HasUngroupedChildren: true }
                 || GetFamilyWait(seq) != FamilyWait.None);
         if (runs.TryGetSlot(seq, out var slot) && (runs[slot].FailureId > 0 || discardsState))
         {
