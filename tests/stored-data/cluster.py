@@ -87,10 +87,11 @@ class Cluster:
         self.secret.write_text(_SECRET)
         self.nodes = [Node(self, f"n{number + 1}") for number in range(size)]
         self._environment = {name: value for name, value in os.environ.items() if not name.startswith("SCHED_")}
+        self._clock_offset = 0 if now is None else round(now - time.time())
         if now is not None:
             self._environment |= {
                 "LD_PRELOAD": str(next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))),
-                "FAKETIME": f"{round(now - time.time()):+d}",
+                "FAKETIME": f"{self._clock_offset:+d}",
                 "FAKETIME_DONT_FAKE_MONOTONIC": "1",
                 "FAKETIME_FORCE_MONOTONIC_FIX": "0",
                 "NO_FAKE_STAT": "1",
@@ -103,6 +104,11 @@ class Cluster:
         for process in self._processes:
             process.kill()
             process.wait()
+
+    @property
+    def now(self):
+        """The Unix time on the nodes' clocks."""
+        return time.time() + self._clock_offset
 
     def spawn(self, *words, **options):
         endpoints = ",".join(f"http://127.0.0.1:{node.api}" for node in self.nodes)

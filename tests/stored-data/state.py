@@ -88,7 +88,7 @@ def fill(cluster, prefix):
 
 def add_late_job(cluster, name):
     """Runs a job that 1.0.0-rc.2 expires instead. Both write the same submission to the log."""
-    late = {"id": name, "type": "t", "queue": name, "due": timestamp(time.time() - 7200), "start_deadline": "1h"}
+    late = {"id": name, "type": "t", "queue": name, "due": timestamp(cluster.now - 7200), "start_deadline": "1h"}
     cluster.api("jobs", late)
     if cluster.api(f"jobs/{name}")["state"] != "EXPIRED":
         cluster.api(f"leases/{take(cluster, name)['lease']}", {"success": None})
@@ -147,7 +147,7 @@ def check_latest_level(cluster, old):
 
 
 def _add_settings(cluster, prefix):
-    month = (time.gmtime().tm_mon + 5) % 12 + 1  # No schedule fires during a test.
+    month = (time.gmtime(cluster.now).tm_mon + 5) % 12 + 1  # No schedule fires during a test.
     job = {"type": "report", "payload": "all"}
     cluster.api("calendars", {"name": f"{prefix}holidays", "dates": ["2040-12-25"]})
     schedules = [
