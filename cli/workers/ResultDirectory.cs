@@ -33,12 +33,14 @@ internal sealed class ResultDirectory : IDisposable
 
         try
         {
-            using var input = File.OpenRead(file);
-            size = input.Length;
+            // The size is read first. A named pipe has none, and opening it would wait for a writer forever.
+            size = new FileInfo(File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file).Length;
             if (size == 0)
             {
                 return null;
             }
+
+            using var input = File.OpenRead(file);
 
             // Read one byte more than the limit, so that an oversized result is detected and marked as truncated.
             var beginning = new byte[Math.Min(size, JobResult.MaxResultBytes + 1)];

@@ -136,6 +136,8 @@ public sealed class WorkerRunTests : IDisposable
     [InlineData("rm -r $(dirname $SCHED_RESULT_FILE)", 0)]
     [InlineData("rm $SCHED_STATE_FILE; mkdir $SCHED_STATE_FILE $SCHED_RESULT_FILE", 0)]
     [InlineData("ln -s missing $SCHED_RESULT_FILE", 1)]
+    [InlineData("mkfifo $SCHED_RESULT_FILE", 0)]
+    [InlineData("mkfifo $SCHED_RESULT_FILE.pipe; ln -s $SCHED_RESULT_FILE.pipe $SCHED_RESULT_FILE", 0)]
     public async Task A_command_that_removes_or_replaces_its_files_still_succeeds(string script, int warnings)
     {
         List<string> said = [];
