@@ -164,7 +164,8 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             {
                 yield return ContentLine().Match(Fold().Replace(folded, "")) is { Success: true, Groups: var parts }
                     ? new Property(line, parts[1].Value.ToUpperInvariant(), parts[2].Value, parts[3].Value.Trim())
-                    : throw Error(line, "expected NAME:VALUE. Use an iCalendar file.");
+                    : throw Error(
+                        line, "expected NAME:VALUE. Use an iCalendar file, in UTF-8 or with a byte-order mark.");
             }
 
             line += 1 + folded.AsSpan().Count('\n');

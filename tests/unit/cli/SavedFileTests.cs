@@ -94,6 +94,18 @@ public sealed class SavedFileTests
         Assert.Contains("UTF-8", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public void The_error_for_a_calendar_without_a_byte_order_mark_names_the_encodings(string encoding)
+    {
+        var text = Encoding.UTF8.GetString(Encoding.GetEncoding(encoding).GetBytes(Calendar));
+
+        var error = Assert.Throws<UsageException>(() => new IcsReader(2030, 2032).Read(text));
+
+        Assert.Contains("UTF-8", error.Message, StringComparison.Ordinal);
+    }
+
     private static byte[] Save(string text, string encoding) =>
         Encoding.GetEncoding(encoding).GetBytes($"\uFEFF{text}");
 }
