@@ -163,12 +163,22 @@ internal static class NodeRunner
     // A command that prints its standard input.
     private static string PrintStdinCommand => OperatingSystem.IsWindows() ? "sort" : "cat";
 
+    // The cluster of an opened backup is paused, so it runs no jobs.
+    private static string FormatDevCommands(NodeSettings settings) => settings.IsOpenedBackup
+        ? $"""
+            schedctl --endpoint http://{settings.AdvertisedAddress} job list
+            schedctl --endpoint http://{settings.AdvertisedAddress} schedule list
+          """
+        : $"""
+            schedctl --endpoint http://{settings.AdvertisedAddress} job submit --type hello --payload world
+            schedctl --endpoint http://{settings.AdvertisedAddress} worker run --queue default -- {PrintStdinCommand}
+          """;
+
     private static string FormatDevBanner(NodeSettings settings) =>
         $"""
         {FormatDevStartupLine(settings)}
 
-          schedctl --endpoint http://{settings.AdvertisedAddress} job submit --type hello --payload world
-          schedctl --endpoint http://{settings.AdvertisedAddress} worker run --queue default -- {PrintStdinCommand}
+        {FormatDevCommands(settings)}
           schedctl --endpoint http://{settings.AdvertisedAddress} cluster status
           curl {settings.HttpUrl}/metrics
 

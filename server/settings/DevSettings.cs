@@ -45,7 +45,8 @@ internal static class DevSettings
     /// </summary>
     public static NodeSettings ForOpenedBackup(NodeSettings settings)
     {
-        var (api, opened) = (settings.ApiEndPoint, WithRandomPorts(settings, settings.ApiEndPoint));
+        var api = settings.ApiEndPoint;
+        var opened = WithRandomPorts(settings, api) with { IsOpenedBackup = true };
         var httpPort = api.Port + HttpPortOffset;
         return IPAddress.IsLoopback(api.Address) || httpPort > IPEndPoint.MaxPort
             ? opened

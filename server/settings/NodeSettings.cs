@@ -123,4 +123,7 @@ internal sealed record NodeSettings
 
     /// <summary>If true, the data directory is deleted on exit.</summary>
     public bool IsDataTemporary { get; init; }
+
+    /// <summary>True for a development node that serves a backup for inspection.</summary>
+    public bool IsOpenedBackup { get; init; }
 }

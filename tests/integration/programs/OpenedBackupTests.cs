@@ -29,6 +29,7 @@ public sealed partial class OpenedBackupTests
         var socket = SocketOption().Match(opened.Text).Groups[1].Value;
         MessageAssert.Has((await RunAsync(address, null, "job", "get", "salary", "--socket", socket)).Out, "PRIVATE");
         Assert.DoesNotMatch(@"127\.0\.0\.1:70\d\d\b", opened.Text);
+        Assert.DoesNotMatch("job submit|worker run", opened.Text);
         opened.Signal(UnixSignal.Terminate);
         Assert.Equal(0, (await opened.EndAsync()).ExitCode);
     }
