@@ -23,7 +23,15 @@ internal sealed class IsolationHandlers : IJob<Remember, Reply>, IJob<Stray, Rep
     {
         var reply = Handlers.Begin(job, 0);
         var task = Task.Run(static () => throw new InvalidOperationException("stray-task"), cancellationToken);
-        await (message.Awaits ? task : Task.WhenAny(task));
+        await Task.WhenAny(task);
+        if (message.Awaits)
+        {
+            // This lambda is async void, so nothing can catch its exception.
+            Action rethrow = async () => await task;
+            rethrow();
+            await task;
+        }
+
         return reply;
     }
 }

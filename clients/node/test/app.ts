@@ -1,4 +1,5 @@
 // The application of the worker processes in process.test.ts.
+import { AsyncResource } from "node:async_hooks";
 import { writeSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { Sched } from "schedclient";
@@ -27,11 +28,13 @@ sched.job("until-signal", {}, (signal: string) => {
   });
 });
 sched.job("interrupt-twice", {}, () => [process.emit("SIGINT"), process.emit("SIGINT")]);
-sched.job("throw-later", {}, (how: "timer" | "listener" | "microtask", { signal }) => {
+const outsideJobs = AsyncResource.bind((call: () => unknown) => call());
+sched.job("throw-later", {}, (how: "timer" | "listener" | "microtask" | "shared", { signal }) => {
   const fail = () => {
     throw new Error("stray");
   };
-  if (how === "microtask") return queueMicrotask(fail);
+  if (how === "shared") return void outsideJobs(() => setTimeout(fail));
+  if (how === "microtask") return new Promise(() => queueMicrotask(fail));
   if (how === "listener") signal.addEventListener("abort", fail);
   return new Promise(() => setTimeout(fail));
 });

@@ -157,7 +157,7 @@ describe("worker process", { concurrency: true }, () => {
       const { sched } = await start(t, script(method, { slots: 1, stopGrace: 10, maxLostSlots: 1 }));
       await (await sched.job("forget").submit()).result();
 
-      for (const how of ["timer", "listener", "timer"]) {
+      for (const how of ["timer", "listener", "microtask", "timer"]) {
         const handle = await sched.job<string>("throw-later").submit(how, { maxAttempts: 1 });
         await assert.rejects(handle.result(), /Uncaught exception in a callback: Error: stray/);
       }
@@ -167,7 +167,7 @@ describe("worker process", { concurrency: true }, () => {
   it("an exception without a context does not end a worker process", async (t) => {
     const { sched, worker } = await start(t, CLI);
 
-    await (await sched.job<string>("throw-later").submit("microtask")).result();
+    await (await sched.job<string>("throw-later").submit("shared")).result();
 
     await worker.prints("Error: stray");
   });

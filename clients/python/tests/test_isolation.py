@@ -60,6 +60,10 @@ async def hold():
     await asyncio.to_thread(int)
 
 @job
+async def hold_in_task():
+    await asyncio.create_task(hold())
+
+@job
 async def release():
     gate.set()
 """
@@ -122,14 +126,22 @@ async def test_a_worker_process_logs_an_exit_of_unknown_origin_and_still_stops_o
         assert await worker.wait() == 0
 
 
-async def test_a_job_that_cancels_all_tasks_does_not_stop_a_worker_process(
-    sched: AsyncSched, url: str, name: str, tmp_path: Path
+@pytest.mark.parametrize("start", ["sched.run_worker()", "asyncio.run(sched.worker().run())"])
+async def test_a_job_that_cancels_all_tasks_costs_the_other_jobs_no_attempt(
+    sched: AsyncSched, url: str, name: str, tmp_path: Path, start: str
 ) -> None:
     code = "then_wait([task.cancel() for task in asyncio.all_tasks() - {asyncio.current_task()}])"
-    async with python(url, tmp_path, "-c", APP + "sched.run_worker(slots=1)", name):
-        for _ in range(3):
-            handle = await sched.submit("misbehave", {"code": code}, queue=name)
-            assert (await handle.wait(timeout=20)).state == JobState.SUCCEEDED
+    neighbors = [await sched.submit("hold", queue=name, max_attempts=1)]
+    async with python(url, tmp_path, "-c", APP + start, name) as worker:
+        await read_until(worker, "holding")
+        neighbors.append(await sched.submit("hold-in-task", queue=name, max_attempts=2))
+        await read_until(worker, "holding")
+
+        await (await sched.submit("misbehave", {"code": code}, queue=name)).result(timeout=20)
+
+        await sched.submit("release", queue=name)
+        jobs = [await each.wait(timeout=20) for each in neighbors]
+        assert [(job.state, job.attempts) for job in jobs] == [(JobState.SUCCEEDED, 1)] * 2
 
 
 async def exit_with_0(_: object = None) -> None:

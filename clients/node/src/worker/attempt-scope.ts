@@ -14,6 +14,7 @@ export class AttemptScope {
   constructor(onUncaught: OnUncaught) {
     if (!process.listeners("uncaughtExceptionMonitor").includes(claimError)) {
       process.on("uncaughtExceptionMonitor", claimError);
+      guardMicrotasks();
     }
 
     this.#resource = currentListener.run(onUncaught, () => new AsyncResource("schedclient.attempt"));
@@ -32,4 +33,20 @@ export function isInAttempt(): boolean {
 function claimError(): void {
   const listener = currentListener.getStore();
   if (listener) process.once("uncaughtException", listener);
+}
+
+// Node.js leaves a microtask's context before it reports the error, so `claimError` could not tell whose it is.
+function guardMicrotasks(): void {
+  const queue = globalThis.queueMicrotask;
+  globalThis.queueMicrotask = (callback) => {
+    const listener = currentListener.getStore();
+    if (!listener || typeof callback !== "function") return queue(callback);
+    queue(() => {
+      try {
+        callback();
+      } catch (error) {
+        listener(error, "uncaughtException");
+      }
+    });
+  };
 }

@@ -25,7 +25,7 @@ export async function runAsProcess(worker: Worker, logger: Logger): Promise<neve
     });
   }
 
-  // Node.js loses the context of some errors, such as a microtask's, so that no attempt's scope receives them.
+  // Node.js loses the context of some errors, such as a shared emitter's, so that no attempt's scope receives them.
   process.on("uncaughtException", (error) => {
     if (!isInAttempt()) logger.error(`Uncaught exception: ${describeError(error)}`);
   });

@@ -93,6 +93,12 @@ internal sealed partial class HandlerRunner(
             NotifyStart(job.Context);
             _waitingHandlers.EnterHandler(job.Context);
             activity = Telemetry.StartRun(job.Context, options.TimeProvider);
+            if (options.HandlerScheduler == TaskScheduler.Default)
+            {
+                // The caller's context is restored when this method returns or awaits.
+                SynchronizationContext.SetSynchronizationContext(
+                    new AttemptSynchronizationContext(job.Context, options.Logger));
+            }
 
             // Treat a null result as success.
             result = await handlers.Find(job.Context.Type)!(job.Context, job.Stop.Token) ?? JobResult.Success();

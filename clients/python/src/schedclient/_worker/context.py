@@ -68,6 +68,7 @@ class JobContext:
         self._lease = lease
         self._guard = CallGuard(lease)
         self._steps = StepRunner(lease, self._guard)
+        self._has_lost_task = False  # Another job has cancelled a task that this job started.
         self._output = bytearray()
         self._progress: Progress | None = None
         self._job = job

@@ -18,6 +18,7 @@ from .context import CURRENT_JOB, RunMiddleware
 from .exits import await_until_exit, call_until_exit
 from .inbox import Inbox
 from .lease import Lease
+from .loop_guard import protect_task
 from .middleware import await_on_loop, run_coroutine, run_function
 from .settings import log
 from .threads import CURRENT_CALLS, ThreadCalls, ThreadPool
@@ -89,6 +90,7 @@ class Execution:
             ack = await self._run_coroutine()
 
         self._task = self._loop.create_task(run(), name=f"job {self._lease.context.id}")
+        protect_task(self._task, self._lease.context)
         self._task.add_done_callback(lambda _: on_return(ack))
 
     def _cancel_task(self) -> None:
@@ -190,6 +192,9 @@ class Execution:
         if context.cancelled:
             log.warning("Job %s was stopped: %s.", context.id, context.stop_reason)
             return self._lease.interrupted(f"\n{text}")
+        if context._has_lost_task and isinstance(error, asyncio.CancelledError):
+            log.warning("Job %s runs again, because another job has cancelled one of its tasks.", context.id)
+            return {"release": True}
         log.error("Job %s has failed.", context.id, exc_info=(type(error), error, frames))
         return {"retry": text}
 

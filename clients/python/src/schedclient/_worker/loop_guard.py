@@ -1,6 +1,7 @@
-"""Keeps the tasks and callbacks of a job from stopping the event loop, which all jobs and the application share."""
+"""Keeps the tasks and callbacks of a job from disturbing the event loop, which all jobs and the application share."""
 
 import asyncio
+import weakref
 from collections.abc import Callable
 from typing import Any
 
@@ -46,7 +47,47 @@ def guard_loop(loop: asyncio.AbstractEventLoop) -> None:
     """
     if "stop" not in vars(loop):
         guarded = {name: _guard_scheduler(getattr(loop, name), index) for name, index in _SCHEDULERS.items()}
+        guarded["create_task"] = _guard_task_creation(loop.create_task)
         vars(loop).update(guarded | {name: _forbid(getattr(loop, name), action) for name, action in _FORBIDDEN.items()})
+
+
+def protect_task(task: asyncio.Task[Any], owner: JobContext | None = None) -> None:
+    """Keeps other jobs, which find it with ``asyncio.all_tasks()``, from cancelling a handler's or a worker's task."""
+
+    def reject(job: JobContext) -> bool:
+        log.warning("Job %s has tried to cancel a task of another job or of the worker. The task continues.", job.id)
+        return False
+
+    _intercept_cancel(task, owner, reject)
+
+
+def _guard_task_creation(create_task: Callable[..., asyncio.Task[Any]]) -> Callable[..., asyncio.Task[Any]]:
+    """Other jobs may cancel the tasks that a job starts, such as the reader of a shared connection."""
+
+    def guarded(*args: Any, **named: Any) -> asyncio.Task[Any]:
+        task = create_task(*args, **named)
+        if (owner := CURRENT_JOB.get(None)) is not None:
+
+            def record(_: JobContext) -> bool:
+                owner._has_lost_task = True
+                return True
+
+            _intercept_cancel(task, owner, record)
+        return task
+
+    return guarded
+
+
+def _intercept_cancel(task: asyncio.Task[Any], owner: JobContext | None, allows: Callable[[JobContext], bool]) -> None:
+    reference = weakref.ref(task)  # A cycle would delay the report of an exception that is never retrieved.
+
+    def cancel(msg: object = None) -> bool:
+        task, job = reference(), CURRENT_JOB.get(None)
+        if task is None or task.done() or not (job is None or job is owner or allows(job)):
+            return False
+        return type(task).cancel(task, msg)
+
+    task.cancel = cancel  # type: ignore[method-assign]
 
 
 def _guard_scheduler(schedule: Callable[..., Any], index: int) -> Callable[..., Any]:

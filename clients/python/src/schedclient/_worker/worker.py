@@ -19,7 +19,7 @@ from .context import RunMiddleware
 from .deadlocks import watch_waits
 from .host import HandlerHost
 from .keep_alive import KeepAlive
-from .loop_guard import run_despite_exits
+from .loop_guard import protect_task, run_despite_exits
 from .poller import QueuePoller
 from .schedules import ScheduleSet
 from .settings import LOST_SLOTS_EXIT_CODE, WorkerOptions, WorkerSettings, log
@@ -90,6 +90,8 @@ class Worker:
 
     async def run(self) -> None:
         """Runs until SIGTERM, Ctrl-C, ``stop()`` or an operator's drain, and then waits for the running jobs."""
+        if task := asyncio.current_task():
+            protect_task(task)
         async with self:
             with self._in_foreground():
                 await self.wait()
@@ -144,7 +146,7 @@ class Worker:
 
 
 def run_in_new_loop(worker: Worker) -> None:
-    """Like ``Worker.run``, but without a task, which a handler could cancel with ``asyncio.all_tasks()``."""
+    """Like ``Worker.run``, but on an event loop that only the worker can stop."""
     runner = asyncio.Runner()
     try:
         runner.run(worker.__aenter__())
