@@ -1,13 +1,15 @@
 """Handles of jobs and batches, and jobs by key."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+import contextlib
+import threading
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from datetime import UTC, datetime
 from typing import Any
 
 import pytest
 
-from schedclient import AsyncSched, BatchState, Fail, JobFailedError, JobState, Sched, SchedError, current_job
+from schedclient import AsyncSched, BatchState, Fail, JobFailedError, JobState, Sched, SchedError, _io, current_job
 
 from .support import Proxy, resolve
 
@@ -112,6 +114,28 @@ async def test_a_watch_resumes_after_its_stream_is_cut(proxy: Proxy) -> None:
 
     assert handle.state is JobState.CANCELLED
     assert sum(request.path.endswith(":watch") for request in proxy.requests) == 2
+
+
+async def test_a_watch_that_is_cancelled_as_an_update_arrives_is_closed() -> None:
+    loop, closed = asyncio.get_running_loop(), threading.Event()
+
+    async def updates() -> AsyncGenerator[int, None]:
+        try:
+            loop.call_soon_threadsafe(watching.cancel)
+            yield 1
+        finally:
+            closed.set()
+
+    async def watch(items: AsyncGenerator[int, None]) -> None:
+        await anext(_io.run_each(items, contextlib.nullcontext))
+
+    # This reference stands for the task's traceback.
+    items = updates()
+    watching = asyncio.create_task(watch(items))
+    await asyncio.wait([watching])
+
+    assert watching.cancelled()
+    assert await asyncio.to_thread(closed.wait, 20)
 
 
 async def test_a_reschedule_whose_response_is_lost_is_not_repeated(proxy: Proxy) -> None:

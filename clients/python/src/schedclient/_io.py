@@ -149,7 +149,8 @@ def block_on_each(items: AsyncGenerator[T, None], scope: Callable[[], AbstractCo
         with scope():
             while (item := block_on(_next(items))) is not None:
                 yield item
-    except GeneratorExit:
+    except BaseException:
+        # A traceback would keep the generator open. One that is still running is being cancelled, which closes it.
         io_thread().start(items.aclose())
         raise
 
@@ -162,7 +163,8 @@ async def run_each(
         with scope():
             while (item := await run(_next(items))) is not None:
                 yield item
-    except GeneratorExit:
+    except BaseException:
+        # A traceback would keep the generator open. One that is still running is being cancelled, which closes it.
         io_thread().start(items.aclose())
         raise
 
