@@ -98,5 +98,5 @@ internal static class OptionsBinder
     }
 
     private static InvalidOperationException Reject(IConfigurationSection setting, string instead) =>
-        new($"The setting '{setting.Path}' is '{setting.Value}'. Use {instead}.");
+        new(SecretText.RedactTokens($"The setting '{setting.Path}' is '{setting.Value}'. Use {instead}."));
 }

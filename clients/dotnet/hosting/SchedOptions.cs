@@ -15,6 +15,7 @@ public sealed class SchedOptions
     private readonly List<Func<object?, JobRequest, IServiceProvider, JobRequest>> _onSubmit = [];
     private readonly List<Func<JobContext, IServiceProvider, Func<Task>, Task>> _onRun = [];
     private IReadOnlyList<string>? _endpoints = ClientVariables.OfProcess.Endpoints;
+    private TimeSpan? _timeout;
 
     /// <summary>
     /// The URLs of all cluster nodes. In configuration, use a list or a comma-separated string. Default:
@@ -88,9 +89,13 @@ public sealed class SchedOptions
 
     /// <summary>
     /// The total timeout of a request to the cluster. The default is short because jobs are often enqueued while
-    /// serving a web request. Default: 5 s.
+    /// serving a web request. Default: 5 s, or 30 s with a development node, which is slow just after its start.
     /// </summary>
-    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(5);
+    public TimeSpan Timeout
+    {
+        get => _timeout ?? TimeSpan.FromSeconds(UsesDevNode ? 30 : 5);
+        set => _timeout = value;
+    }
 
     /// <summary>
     /// The JSON options for messages, results, cursors and the values of steps. With Native AOT, add your
@@ -121,6 +126,10 @@ public sealed class SchedOptions
 
     /// <summary>Whether endpoints were set, in which case no development node is started.</summary>
     internal bool HasEndpoints => _endpoints is not null;
+
+    internal bool IsDevelopment { private get; init; }
+
+    internal bool UsesDevNode => IsDevelopment && !HasEndpoints;
 
     /// <summary>The declared queues that have an ordering.</summary>
     internal Dictionary<string, QueueOrdering> GetOrderedQueues() => Queues

@@ -82,7 +82,8 @@ public static class SchedServiceCollectionExtensions
     // Reads the options at startup rather than at registration, so that tests can still change the configuration.
     private static SchedOptions Settings(IServiceProvider services, Action<SchedOptions>? configure)
     {
-        var settings = new SchedOptions();
+        var environment = services.GetRequiredService<IHostEnvironment>();
+        var settings = new SchedOptions { IsDevelopment = environment.IsDevelopment() };
         OptionsBinder.Read(services.GetRequiredService<IConfiguration>(), settings);
         configure?.Invoke(settings);
 

@@ -10,8 +10,7 @@ namespace Sched.Hosting;
 /// Ensures that a development node is running. The first application starts it, and others share it. When that
 /// application exits, another application restarts the node with the same data.
 /// </summary>
-internal sealed partial class DevNode(
-    SchedOptions settings, SchedClient client, IHostEnvironment application, ILoggerFactory logs)
+internal sealed partial class DevNode(SchedOptions settings, SchedClient client, ILoggerFactory logs)
     : IHostedLifecycleService, IDisposable
 {
     // The maximum number of attempts to verify that the process listening on the port is a Sched node. Each attempt
@@ -35,7 +34,7 @@ internal sealed partial class DevNode(
     /// <summary>Starts the node in the background, so that it does not slow down the application's startup.</summary>
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        if (application.IsDevelopment() && !settings.HasEndpoints)
+        if (settings.UsesDevNode)
         {
             Found = _found.Task;
             _running = RunAsync(_stop.Token);

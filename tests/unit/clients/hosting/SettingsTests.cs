@@ -23,6 +23,26 @@ public sealed class SettingsTests
         Assert.Equal(["http://127.0.0.1:7070"], Read().Endpoints);
 
     [Fact]
+    public void Only_a_development_node_has_a_longer_default_timeout()
+    {
+        SchedOptions[] options =
+        [
+            new() { IsDevelopment = true },
+            new() { IsDevelopment = true, Timeout = TimeSpan.FromSeconds(5) },
+            new() { IsDevelopment = true, Endpoints = ["http://one:1"] },
+            new(),
+        ];
+
+        Assert.Equal([30, 5, 5, 5], options.Select(static each => each.Timeout.TotalSeconds));
+    }
+
+    [Fact]
+    public void An_api_token_in_another_setting_is_not_shown() => Assert.DoesNotContain(
+        "xxxx",
+        Assert.Throws<InvalidOperationException>(() => Read(("Slots", $"sched_{new string('x', 43)}"))).Message,
+        StringComparison.Ordinal);
+
+    [Fact]
     public void All_names_are_read()
     {
         var settings = Read(
