@@ -27,6 +27,8 @@ internal static class Application
 
     public static async Task<int> RunAsync(string[] args, CliEnvironment environment, CancellationToken stop)
     {
+        using var errors = new RedactingWriter(environment.Error);
+        environment = environment with { Error = errors };
         var globals = new GlobalOptions();
         var root = NewRoot(globals, environment);
 

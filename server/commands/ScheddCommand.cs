@@ -10,6 +10,8 @@ internal static class ScheddCommand
 {
     public static async Task<int> RunAsync(string[] args, Terminal terminal)
     {
+        using var errorOutput = new RedactingWriter(terminal.Error);
+        terminal = terminal with { Error = errorOutput };
         var parsed = Parse(args, terminal);
 
         // The root command reports its usage errors itself, together with the errors in its settings.

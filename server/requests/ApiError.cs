@@ -21,7 +21,7 @@ internal sealed record ApiError(
         : this(code, reason, ErrorTrailer.TextOf(fields), facts) =>
         FieldViolations = fields;
 
-    public string Message { get; private init; } = Truncate(Message, MaxMessageChars);
+    public string Message { get; private init; } = Sanitize(Message, MaxMessageChars);
 
     /// <summary>The invalid fields. Empty if the error is not about fields.</summary>
     public FieldViolation[] FieldViolations { get; } = [];
@@ -38,7 +38,7 @@ internal sealed record ApiError(
 
     /// <summary>Returns the same error with a prefix for its message, and with more metadata.</summary>
     public ApiError WithContext(string prefix, params (string Name, string Value)[] details) =>
-        this with { Message = Truncate(prefix + Message, MaxMessageChars), Details = [.. Details, .. details] };
+        this with { Message = Sanitize(prefix + Message, MaxMessageChars), Details = [.. Details, .. details] };
 
     public RpcException ToException() => new(
         new Status(Code, Message), new Metadata { { ErrorTrailer.Name, ToTrailerBytes() } });
@@ -51,18 +51,22 @@ internal sealed record ApiError(
         var error = new ItemError { Code = (int)Code, Reason = ApiErrors.GetReasonName(Reason), Message = Message };
         foreach (var (name, value) in Details)
         {
-            error.Metadata[name] = Truncate(value, MaxDetailValueChars);
+            error.Metadata[name] = Sanitize(value, MaxDetailValueChars);
         }
 
         error.Fields.Add(FieldViolations.Select(static field =>
             new FieldViolation
             {
-                Path = Truncate(field.Path, MaxFieldChars),
-                Description = Truncate(field.Description, MaxFieldChars),
+                Path = Sanitize(field.Path, MaxFieldChars),
+                Description = Sanitize(field.Description, MaxFieldChars),
             }));
         return error;
     }
 
-    private static string Truncate(string text, int maxChars) =>
-        text.Length <= maxChars ? text : $"{ErrorFingerprinter.Truncate(text, maxChars)}...";
+    // A name from the request may be an API token that was typed in the wrong place.
+    private static string Sanitize(string text, int maxChars)
+    {
+        text = SecretText.RedactTokens(text);
+        return text.Length <= maxChars ? text : $"{ErrorFingerprinter.Truncate(text, maxChars)}...";
+    }
 }

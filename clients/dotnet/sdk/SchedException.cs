@@ -44,7 +44,7 @@ public sealed class SchedException : Exception
         string message,
         IReadOnlyDictionary<string, string>? metadata = null,
         Exception? innerException = null)
-        : base(message, innerException)
+        : base(message is null ? null : SecretText.RedactTokens(message), innerException)
     {
         Code = code;
         Reason = reason;

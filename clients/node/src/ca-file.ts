@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { redactTokens } from "./credentials.js";
 import { messageOf } from "./errors.js";
 
 /** Node.js would treat a file without this text as a request for its default CAs. */
@@ -12,8 +13,9 @@ export class CaFile {
     try {
       this.#pem = this.#read();
     } catch (cause) {
+      // The cause is left out, because it has the path.
       const message = `Cannot read certificates from '${path}' (caFile or SCHED_CA_FILE): ${messageOf(cause)}`;
-      throw new Error(message, { cause });
+      throw new Error(redactTokens(message));
     }
   }
 

@@ -6,9 +6,14 @@ import type { Converter } from "./validation.js";
 // What an HTTP header can carry.
 const TOKEN_PATTERN = /^[!-~]*$/;
 
+/** Hides API tokens. Unlike `redact`, it suits any text, because it keeps IDs such as "welcome:anna@example". */
+export function redactTokens(text: string): string {
+  return text.replace(/sched_[\w-]{43}/g, "***");
+}
+
 /** Hides a URL's user and password, and an API token that was given instead of a path or URL. */
 export function redact(text: string): string {
-  return text.replace(/sched_[\w-]{43}|[^/\s']+:[^/\s]+(?=@)/g, "***");
+  return redactTokens(text).replace(/[^/\s']+:[^/\s]+(?=@)/g, "***");
 }
 
 /** Like `text`, but its error does not show the value. */

@@ -1,5 +1,6 @@
 import { inspect, types } from "node:util";
 import { RETRYABLE_BY_REASON } from "./contract.js";
+import { redactTokens } from "./credentials.js";
 import type { JobHandle, JobState } from "./handle.js";
 import { type Duration, fields, flag, milliseconds, type Optional, type Schema, text } from "./validation.js";
 import type { ChildOutcome } from "./waits.js";
@@ -27,7 +28,7 @@ export class SchedError extends Error {
   readonly metadata: Readonly<Record<string, string>>;
 
   constructor(error: WireError, options?: ErrorOptions) {
-    super(error.message, options);
+    super(redactTokens(error.message ?? ""), options);
     this.code = error.code;
     this.reason = error.reason ?? "";
     this.metadata = error.metadata ?? {};

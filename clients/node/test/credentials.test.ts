@@ -59,6 +59,9 @@ it("no error shows a misplaced secret", async (t) => {
   assert.match(await failureOf({ token: Buffer.from(TOKEN) }), /must be a string/);
   assert.match(await failureOf({ endpoints: [TOKEN] }), /not an HTTP URL/);
   assert.match(await failureOf({ endpoints: [url], timeout: 200 }), /not responding/);
+  assert.match(await failureOf({ caFile: TOKEN }), /Cannot read certificates/);
+  assert.match(await failureOf({ namespace: TOKEN }), /\*\*\*/);
+  assert.match(await failureOf({ timeout: TOKEN }), /must be a duration/);
   useTokenFile(t);
   process.env.SCHED_TOKEN_FILE = TOKEN;
   assert.match(await failureOf({}), /ENOENT/);

@@ -85,6 +85,14 @@ async def test_no_error_shows_a_token_in_another_variable(
     assert "***" in await failure_of(tls_proxy.url)
 
 
+@pytest.mark.parametrize("option", ["timeout", "max_attempts", "delay", "delivery", "labels"])
+def test_no_argument_error_shows_a_token(option: str) -> None:
+    options: dict[str, Any] = {option: TOKEN}
+
+    with pytest.raises((TypeError, ValueError), match=r"\*\*\*"):
+        AsyncSched(**options) if option == "timeout" else AsyncSched().prepare("t", **options)
+
+
 async def test_an_error_keeps_an_id_that_resembles_a_password(sched: AsyncSched) -> None:
     with pytest.raises(SchedError, match="welcome:anna@example"):
         await sched.call("GET", "/v1/jobs/welcome:anna@example")

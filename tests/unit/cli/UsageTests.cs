@@ -14,6 +14,18 @@ public sealed class UsageTests
     private readonly Terminal _terminal = new();
 
     [Theory]
+    [InlineData("TOKEN")]
+    [InlineData("job submit --type t --priority TOKEN")]
+    [InlineData("job submit --from TOKEN --output json")]
+    public async Task An_error_does_not_echo_an_api_token(string line)
+    {
+        await _terminal.RunAsync(line.Replace("TOKEN", $"sched_{new string('x', 43)}", StringComparison.Ordinal));
+
+        Assert.Contains("***", _terminal.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("xxxx", _terminal.Error + _terminal.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("job submit", "--type")]
     [InlineData("job submit --type t --due tomorrow", "--due|'tomorrow'|RFC|3339")]
     [InlineData("job submit --type t --due 2031-07-01T06:00:00", "--due|'2031-07-01T06:00:00'")]

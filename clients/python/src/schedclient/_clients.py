@@ -37,7 +37,7 @@ from ._options import (
     job_id,
 )
 from ._placeholders import is_placeholder
-from ._scalars import check_flag, check_text
+from ._scalars import check_flag, check_text, show
 from ._transport import Transport
 from ._worker.context import RunMiddleware
 from ._worker.schedules import declare_queue, declare_schedule
@@ -163,7 +163,7 @@ class _Client:
 
         def define(function: Callable[..., Any]) -> Any:
             if not callable(function):
-                raise TypeError(f"@sched.job takes a function, not {function!r}. To set the job type, pass a string.")
+                raise TypeError(f"@sched.job takes a function, not {show(function)}. For a job type, pass a string.")
             job_type = name or job_type_of(function.__name__)
             if job_type in self._core.definitions:
                 raise ValueError(f"Two functions have the type '{job_type}'. Change one: @sched.job('other-type').")

@@ -25,7 +25,7 @@ from ._errors import SchedError, SubmitManyError
 from ._models import BatchInfo, JobInfo, Json
 from ._names import job_type_of
 from ._options import CONTINUATIONS, IMPLICIT_QUEUE, PreparedJob, fields_of, merge_options
-from ._scalars import check_text
+from ._scalars import check_text, show
 from ._submitter import Outcome, Submitter, links_of
 from ._transport import Transport, back_off, segment
 from ._worker.context import RunMiddleware
@@ -209,7 +209,7 @@ class Core:
         check_prepared(job)
         for middleware in self.submit_middleware:
             if not isinstance(job := middleware(job), PreparedJob):
-                raise TypeError(f"The on_submit function {middleware!r} must return the job, not {job!r}.")
+                raise TypeError(f"The on_submit function {middleware!r} must return the job, not {show(job)}.")
         return job
 
     def _submit_all(self, jobs: Sequence[PreparedJob[Any]]) -> Coroutine[Any, Any, list[Outcome]]:
@@ -242,7 +242,7 @@ class Core:
 
 def check_prepared(job: PreparedJob[Any]) -> PreparedJob[Any]:
     if not isinstance(job, PreparedJob):
-        raise TypeError(f"Expected the result of prepare(), not {job!r}.")
+        raise TypeError(f"Expected the result of prepare(), not {show(job)}.")
     return job
 
 

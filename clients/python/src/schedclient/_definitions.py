@@ -14,6 +14,7 @@ from ._handles import AsyncJobHandle, JobHandle
 from ._hints import missing_attribute, option_for
 from ._models import Json
 from ._options import JobOptions, JobRef, PreparedJob, check_options, job_id, merge_options
+from ._scalars import show
 
 P = ParamSpec("P")
 
@@ -91,7 +92,7 @@ class Definition(Generic[P, R, T]):
         jobs = []
         for each in arguments:
             if not isinstance(each, Mapping):
-                raise TypeError(f"submit_many takes a dictionary of named arguments for each job, not {each!r}.")
+                raise TypeError(f"submit_many takes a dictionary of named arguments for each job, not {show(each)}.")
             jobs.append(self._prepare((), each))
         return jobs
 

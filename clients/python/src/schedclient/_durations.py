@@ -5,6 +5,7 @@ from datetime import timedelta
 from numbers import Real
 
 from ._models import parse_seconds
+from ._scalars import show
 
 Duration = float | timedelta | str
 """Seconds, a ``timedelta``, or text such as ``"500ms"``, ``"5m"`` or ``"1h30m"``. It must not be negative."""
@@ -39,4 +40,5 @@ def check_duration(name: str, value: object) -> timedelta | str:
 
 
 def _problem(name: str, value: object) -> str:
-    return f"'{name}' is {value!r}, but must be a duration of 0 or more: seconds, a timedelta, or text such as '1h30m'."
+    forms = "seconds, a timedelta, or text such as '1h30m'"
+    return f"'{name}' is {show(value)}, but must be a duration of 0 or more: {forms}."

@@ -33,7 +33,7 @@ class SchedError(Exception):
     ) -> None:
         super().__init__(redact_tokens(message))
         self.reason = reason
-        self.metadata = dict(metadata or {})
+        self.metadata = {name: redact_tokens(value) for name, value in (metadata or {}).items()}
         self.code = code
 
     @property

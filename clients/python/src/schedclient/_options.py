@@ -28,7 +28,7 @@ from ._codec import ValueCodec, encode_request
 from ._durations import Duration, check_duration
 from ._hints import suggest_option, suggest_spelling
 from ._models import Json
-from ._scalars import check_choice, check_flag, check_integer, check_text
+from ._scalars import check_choice, check_flag, check_integer, check_text, show
 
 if TYPE_CHECKING:
     from ._core import Core
@@ -366,7 +366,7 @@ def _check_times(name: str, value: object) -> object:
     for each in _items(value):
         if not isinstance(each, datetime | str):
             fix = " For a time from now, set 'delay'." if name == "due" else ""
-            raise TypeError(f"'{name}' is {each!r}, but must be a datetime or RFC 3339 text.{fix}")
+            raise TypeError(f"'{name}' is {show(each)}, but must be a datetime or RFC 3339 text.{fix}")
         encode_request(each)  # This rejects a time without a time zone.
     return value
 
@@ -382,16 +382,16 @@ def _check_after(name: str, value: object) -> object:
 
 def _check_mapping(name: str, value: object) -> Json:
     if not isinstance(value, Mapping):
-        raise TypeError(f"'{name}' must be a dictionary, not {value!r}.")
+        raise TypeError(f"'{name}' must be a dictionary, not {show(value)}.")
     for key, item in value.items():
         if not (isinstance(key, str) and isinstance(item, str)):
-            raise TypeError(f"'{name}' has the entry {key!r}: {item!r}, but names and values must be strings.")
+            raise TypeError(f"'{name}' has the entry {show(key)}: {show(item)}, but names and values must be strings.")
     return dict(value)
 
 
 def _check_nested(schema: type, name: str, value: object) -> object:
     if not isinstance(value, Mapping):
-        raise TypeError(f"'{name}' must be a dictionary with {', '.join(schema.__annotations__)}, not {value!r}.")
+        raise TypeError(f"'{name}' must be a dictionary with {', '.join(schema.__annotations__)}, not {show(value)}.")
     return check_options(value, schema, f"{name}.")
 
 
@@ -406,7 +406,7 @@ def _check_follow_up(name: str, value: object) -> object:
 def check_template(name: str, value: object) -> PreparedJob[Any] | str:
     job = value.prepare() if isinstance(value, Preparable) else value
     if not isinstance(job, PreparedJob | str):
-        raise TypeError(f"'{name}' must be a job definition, the result of its prepare(), or a type, not {value!r}.")
+        raise TypeError(f"'{name}' must be a job definition, the result of prepare(), or a type, not {show(value)}.")
     return job
 
 
@@ -423,13 +423,13 @@ def fields_of(options: Json) -> Json:
 
 def job_ids(jobs: Iterable[JobRef]) -> list[str]:
     if isinstance(jobs, str) or not isinstance(jobs, Iterable):
-        raise TypeError(f"The jobs to wait for must be a list of IDs or handles, not {jobs!r}.")
+        raise TypeError(f"The jobs to wait for must be a list of IDs or handles, not {show(jobs)}.")
     return [job_id(job) for job in jobs]
 
 
 def job_id(job: JobRef) -> str:
     if not isinstance(found := getattr(job, "id", job), str):
-        raise TypeError(f"Expected a job's ID as a string, or its handle, not {job!r}.")
+        raise TypeError(f"Expected a job's ID as a string, or its handle, not {show(job)}.")
     return found
 
 

@@ -28,9 +28,14 @@ def redact(text: str) -> str:
     return redact_tokens(_USER_INFO.sub("***", text))
 
 
+def show(value: object) -> str:
+    """Shows an invalid argument in its error."""
+    return redact(repr(value))
+
+
 def check_text(name: str, value: object) -> str:
     if not isinstance(value, str):
-        raise TypeError(f"'{name}' is {redact(repr(value))}, but must be a string.")
+        raise TypeError(f"'{name}' is {show(value)}, but must be a string.")
     if not value and name not in _MAY_BE_EMPTY:
         raise ValueError(f"'{name}' is '', but must not be empty.")
     return value
@@ -38,7 +43,7 @@ def check_text(name: str, value: object) -> str:
 
 def check_integer(name: str, value: object) -> int:
     if isinstance(value, bool) or not isinstance(value, int):
-        raise TypeError(f"'{name}' is {value!r}, but must be an integer.")
+        raise TypeError(f"'{name}' is {show(value)}, but must be an integer.")
     if value == 0 and name.rpartition(".")[2] in _NOT_ZERO:
         raise ValueError(f"'{name}' must not be 0. For its default, omit it.")
     return value
@@ -46,11 +51,11 @@ def check_integer(name: str, value: object) -> int:
 
 def check_flag(name: str, value: object) -> bool:
     if not isinstance(value, bool):
-        raise TypeError(f"'{name}' is {value!r}, but must be True or False.")
+        raise TypeError(f"'{name}' is {show(value)}, but must be True or False.")
     return value
 
 
 def check_choice(choices: Collection[str], name: str, value: object) -> object:
     if value not in choices:
-        raise ValueError(f"'{name}' is {value!r}, but must be one of: {', '.join(choices)}.")
+        raise ValueError(f"'{name}' is {show(value)}, but must be one of: {', '.join(choices)}.")
     return value

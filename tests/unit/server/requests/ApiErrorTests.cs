@@ -33,6 +33,20 @@ public sealed class ApiErrorTests
         Assert.NotEqual(StatusCode.Internal, error.Code);
     }
 
+    [Fact]
+    public void An_error_does_not_echo_an_api_token()
+    {
+        var token = $"sched_{new string('x', 43)}";
+        ApiError[] errors =
+        [
+            ApiErrors.FromResultCode(ResultCode.NamespaceNotFound, token)!.WithContext(token, ("name", token)),
+            ApiErrors.InvalidField($"labels.{token}", $"'{token}' is unknown."),
+        ];
+
+        Assert.All(errors, static error => Assert.DoesNotContain(
+            "xxxx", $"{error.ToItemError()} {error.ToException().Status}", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData(ResultCode.Done)]
     [InlineData(ResultCode.Duplicate)]

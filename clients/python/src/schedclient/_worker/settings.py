@@ -8,7 +8,7 @@ from typing import Any, Self, TypedDict
 from .._contract import MAX_SESSION_TTL_MS, MIN_SESSION_TTL_MS
 from .._durations import Duration, to_seconds
 from .._options import check_names
-from .._scalars import check_integer, check_text
+from .._scalars import check_integer, check_text, show
 
 log = logging.getLogger("schedclient")
 
@@ -64,7 +64,7 @@ class WorkerSettings:
 
     def __post_init__(self) -> None:
         if isinstance(self.queues, str):
-            raise TypeError(f"'queues' must be a list of names. Pass queues=[{self.queues!r}].")
+            raise TypeError(f"'queues' must be a list of names. Pass queues=[{show(self.queues)}].")
         for queue in self.queues or ():
             check_text("queues", queue)
         for name in ("slots", "max_lost_slots"):

@@ -19,6 +19,7 @@ from .._durations import Duration, check_duration
 from .._errors import SchedError
 from .._models import Json
 from .._options import JobRef, job_ids
+from .._scalars import show
 from .._waits import WaitOutcome, parse_wait_outcome
 from .guard import CallGuard
 from .settings import log
@@ -125,7 +126,7 @@ class StepRunner:
 
     def _codec_of(self, name: str, function: Callable[[], Any], annotation: Any) -> ValueCodec:
         if not callable(function):
-            self._guard.fail(f"Step '{name}' needs a function, not {function!r}. Pass the function without calling it.")
+            self._guard.fail(f"Step '{name}' needs a function, not {show(function)}. Pass it without calling it.")
         try:
             annotation = return_annotation(function) if annotation is None else annotation
             return ValueCodec(f"The value of step '{name}'", annotation)
