@@ -6,8 +6,8 @@ using Sched.Calendar;
 namespace Sched.Cli.Calendars;
 
 /// <summary>
-/// Reads the days that the all-day events of an iCalendar file (RFC 5545) cover. Ical.Net expands the recurrence rules,
-/// but does not parse the file: its parser uses reflection, and schedctl is compiled ahead of time.
+/// Reads the days that the all-day events of an iCalendar file (RFC 5545) cover. Ical.Net cannot parse the
+/// file: it uses reflection, and schedctl is compiled ahead of time.
 /// </summary>
 /// <param name="firstYear">The first year in which recurring events are expanded.</param>
 /// <param name="lastYear">The last such year.</param>

@@ -28,7 +28,7 @@ internal static partial class CrontabPattern
         return pattern;
     }
 
-    /// <summary>Throws if Sched does not accept a schedule's patterns.</summary>
+    /// <summary>Throws if a schedule's patterns are not valid in both cron and Sched.</summary>
     public static void Check(params string[] patterns)
     {
         try
@@ -39,6 +39,14 @@ internal static partial class CrontabPattern
         catch (CalendarException error)
         {
             throw new RejectedEntryException(error.OneLineMessage);
+        }
+
+        // Sched accepts these forms, but would fire at times at which the imported entry does not.
+        if (Array.Find(patterns, static pattern => CronSpec.Normalize(pattern) != pattern) is { } shorthand)
+        {
+            throw new RejectedEntryException(
+                $"'{shorthand}' has a range that wraps or a step without a range, which not every cron supports. Use "
+                + $"'{CronSpec.Normalize(shorthand)}'.");
         }
     }
 

@@ -243,11 +243,11 @@ internal sealed class CrontabReader(ImportOptions options)
             pattern += $" {sixth}";
             throw new RejectedEntryException(
                 $"'{pattern}' has six fields, so cron would run '{sixth}' as the command. "
-                + $"{ForeignCronDetector.Hint(pattern)}"
+                + $"{CronSpec.DescribeOtherDialect(pattern)}"
                     .TrimEnd());
         }
 
-        return ForeignCronDetector.Hint(pattern) is { } hint
+        return CronSpec.DescribeOtherDialect(pattern) is { } hint
             ? throw new RejectedEntryException(hint)
             : CrontabPattern.Convert(fields, differences);
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Sched.Calendar;
 
 namespace Sched.Cli.Import;
 
@@ -43,11 +44,11 @@ internal static class KubernetesPattern
         if (words.Length != 5)
         {
             throw new RejectedEntryException(
-                $"schedule: '{text}' has {words.Length} fields, not five. {ForeignCronDetector.Hint(text)}"
+                $"schedule: '{text}' has {words.Length} fields, not five. {CronSpec.DescribeOtherDialect(text)}"
                     .TrimEnd());
         }
 
-        if (ForeignCronDetector.Hint(string.Join(' ', words)) is { } hint)
+        if (CronSpec.DescribeOtherDialect(string.Join(' ', words)) is { } hint)
         {
             differences.Add($"{hint} Kubernetes interprets it as imported here");
         }

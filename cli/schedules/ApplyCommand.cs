@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Sched.Cli.Calendars;
-using Sched.Cli.Import;
 using Sched.Sdk;
 
 namespace Sched.Cli.Schedules;
@@ -54,9 +53,6 @@ internal sealed class ApplyCommand
     {
         await context.ResolveNamespaceAsync(stop);
         var manifest = ReadFile(context, context.Parsed.GetValue(_file)!);
-        ForeignCronDetector.Warn(
-            manifest.Schedules.SelectMany(static schedule => schedule.Request.Times.Cron), context.Environment,
-            context.Printer.IsJson);
         var (isDryRun, prunes) = (context.Parsed.GetValue(_dryRun), context.Parsed.GetValue(_prune));
         if (prunes && manifest.Sets.Count == 0)
         {

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Sched.Cli.Calendars;
-using Sched.Cli.Import;
 using Sched.Cli.Jobs;
 using Sched.Cli.Workers;
 using Sched.Sdk;
@@ -163,7 +162,6 @@ internal sealed class PutScheduleCommand
             RejectOverridden(parsed, _fixedDelay, _cron, _every, _rrule, _at, _exclude, _ping.Option);
             RejectOverridden(parsed, _manual, _cron, _every, _fixedDelay, _rrule, _at, _exclude, _ping.Option);
             RejectOverridden(parsed, _ping.Option, [_type, _queue, .. _call.All]);
-            ForeignCronDetector.Warn(parsed.GetValue(_cron) ?? [], environment, context.Printer.IsJson);
             var result = await context.CallAsync(client => call(parsed, client, stop));
             var code = ScheduleCommands.Print(
                 context.Printer, [result], static result => result switch

@@ -138,6 +138,22 @@ public sealed partial class CompiledSchedule
     }
 
     /// <summary>
+    /// Lists the runs from a time on. They come from <see cref="TryGetNext"/>, with which the leader plans them, and
+    /// <see cref="Explain"/> only adds the reasons.
+    /// </summary>
+    public IEnumerable<Explanation> ListRuns(long fromMs)
+    {
+        for (var ms = fromMs - Math.Max(1, FixedDelayMs); TryGetNext(ms, out ms);)
+        {
+            var row = ApplyCalendarMove(MergeExplanations(ms, ms + 1).First(static row => row.Fires));
+            if (row.Fires)
+            {
+                yield return row;
+            }
+        }
+    }
+
+    /// <summary>
     /// Converts a local time to an instant. A local time skipped by a clock change maps to the time of the change. An
     /// ambiguous local time maps to the earlier instant.
     /// </summary>

@@ -20,20 +20,13 @@ internal static class Limits
     // Maximum product of the lengths of an RRULE's BY lists.
     public const int MaxRRuleCombinations = 1_000;
 
-    // The maximum number of candidate times (days × times of day) in one FREQ period of an RRULE. Limited because
-    // Ical.Net allocates them all together.
+    // The maximum number of candidate times (days × times of day) in one FREQ period of an RRULE. A leader of an
+    // earlier release cannot plan a rule with more.
     public const int MaxRRuleCandidatesPerPeriod = 10_000;
 
     /// <summary>The maximum COUNT of an RRULE.</summary>
-    /// <remarks>A rule with COUNT is fully expanded in memory, which takes up to 80 KB.</remarks>
+    /// <remarks>Compiling a rule counts its times, to find the last.</remarks>
     public const int MaxRRuleCount = 10_000;
-
-    // The maximum number of candidate times that an RRULE search checks without finding a match. Checking this many
-    // takes about a second.
-    public const int MaxRRuleSearchSteps = 1_000_000;
-
-    // Number of RRULE fire times expanded and cached per page.
-    public const int RRuleTimesPerPage = 256;
 
     // The maximum number of excluded date ranges to skip when searching for a fire time. Beyond this, all of the
     // schedule's fire times are probably excluded.

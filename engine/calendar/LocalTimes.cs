@@ -18,6 +18,9 @@ internal abstract class LocalTimes
     /// </summary>
     public abstract bool IsIntervalLike { get; }
 
+    /// <summary>The local time past which a clock change must not shift a match.</summary>
+    public virtual long UntilLocal => long.MaxValue;
+
     /// <summary>
     /// Returns the first local time in the set at or after the given one, or <see cref="NoNextMatch"/>.
     /// </summary>

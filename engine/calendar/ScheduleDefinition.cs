@@ -50,11 +50,34 @@ public sealed record ScheduleDefinition
 }
 
 /// <summary>One rule of a schedule.</summary>
-public abstract record TimeSpec;
+public abstract record TimeSpec
+{
+    /// <summary>
+    /// Checks what only a new schedule must satisfy: that its author cannot have meant other times. A stored schedule
+    /// keeps its meaning, so compiling does not check this.
+    /// </summary>
+    /// <exception cref="CalendarException">The rule is ambiguous, or not valid.</exception>
+    public virtual void ValidateNew()
+    {
+    }
+}
 
 /// <summary>A cron pattern.</summary>
 /// <param name="Pattern">A pattern of five, six or seven fields, or a nickname such as <c>@daily</c>.</param>
-public sealed record CronSpec(string Pattern) : TimeSpec;
+public sealed record CronSpec(string Pattern) : TimeSpec
+{
+    /// <summary>Rewrites <c>5/15</c> and ranges that wrap in standard syntax. Invalid text is unchanged.</summary>
+    public static string Normalize(string pattern) => CronParser.Normalize(pattern);
+
+    /// <summary>
+    /// Explains a pattern that Quartz or EventBridge would read differently, with its equivalent; null for any other.
+    /// </summary>
+    public static string? DescribeOtherDialect(string pattern) =>
+        CronDialects.DescribeEventBridge(pattern) ?? CronDialects.DescribeQuartz(pattern);
+
+    /// <inheritdoc/>
+    public override void ValidateNew() => CronParser.ValidateNew(Pattern);
+}
 
 /// <summary>A fixed interval.</summary>
 /// <param name="Duration">The interval, such as <c>90m</c> or <c>PT1H30M</c>.</param>
@@ -86,9 +109,14 @@ public sealed record RRuleSpec(string Text) : TimeSpec
     /// <summary>Returns a rule in upper case. RFC 5545 makes its names and values case-insensitive.</summary>
     public static string Normalize(string text) => text.ToUpperInvariant();
 
-    /// <summary>Estimates the most expanded times that the compiled rule keeps in memory.</summary>
-    /// <exception cref="CalendarException">The rule is not valid.</exception>
-    public long EstimateStoredTimes() => RRuleTimes.EstimateStoredTimes(Text);
+    /// <inheritdoc/>
+    public override void ValidateNew()
+    {
+        if (RRuleAmbiguity.Find(ParsedRRule.Parse(Text)) is { } error)
+        {
+            throw error;
+        }
+    }
 }
 
 /// <summary>One point in time.</summary>

@@ -1,7 +1,7 @@
 namespace Sched.Calendar;
 
 /// <summary>
-/// Limits the CPU work spent computing fire times for one request. Work is counted in steps of roughly a microsecond
+/// Limits the CPU work spent computing fire times for one request. Work is counted in steps of up to a microsecond
 /// rather than timed, so that every machine hits the limit at the same point. Not thread-safe.
 /// </summary>
 /// <param name="steps">The number of steps.</param>

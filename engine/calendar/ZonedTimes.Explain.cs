@@ -51,8 +51,11 @@ internal sealed partial class ZonedTimes
         var start = _zone.SegmentStart(segment);
         var offset = _zone.SegmentOffset(segment);
         var offsetBefore = offset - _zone.OffsetChangeAtStart(segment);
+        var end = _gapPolicy == GapPolicy.Shift
+            ? GetEndOfShiftedTimes(start + offset, offset - offsetBefore)
+            : start + offset;
         for (var local = _localTimes.FindAtOrAfter(start + offsetBefore);
-            local < start + offset;
+            local < end;
             local = _localTimes.FindAtOrAfter(local + 1))
         {
             var occurrence = _gapPolicy == GapPolicy.Shift ? local - offsetBefore : start;

@@ -121,8 +121,15 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         }
 
         var local = _localTimes.FindAtOrAfter(Math.Max(occurrence, start) + offsetBefore);
-        return local < start + offset ? local - offsetBefore : LocalTimes.NoNextMatch;
+        return local < GetEndOfShiftedTimes(start + offset, jump) ? local - offsetBefore : LocalTimes.NoNextMatch;
     }
+
+    /// <summary>
+    /// Returns the end of the local times in a gap that fire when they are shifted. The later ones would land after the
+    /// rule's UNTIL. An UNTIL within the gap is shifted too, so it excludes no further time.
+    /// </summary>
+    private long GetEndOfShiftedTimes(long gapEnd, int jump) =>
+        _localTimes.UntilLocal < gapEnd ? gapEnd : Math.Min(gapEnd, _localTimes.UntilLocal - jump + 1);
 
     /// <summary>
     /// Returns the local time at which the segment ends. Excludes the local times that a backward clock change repeats,
@@ -197,7 +204,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         var to = Math.Min(GetSegmentLocalEnd(segment, offset) - 1, occurrence + offset);
         local = _localTimes.FindAtOrBefore(to);
 
-        // Search the gap only if its times can be later than that match, because an RRULE would lose its cached page.
+        // Search the gap only if its times can be later than that match.
         var fromGap = LocalTimes.NoPreviousMatch;
         if (jump > 0 && _gapPolicy != GapPolicy.Skip && local < start + offset + jump)
         {
@@ -218,7 +225,8 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
                 : LocalTimes.NoPreviousMatch;
         }
 
-        var local = _localTimes.FindAtOrBefore(Math.Min(occurrence, start + jump - 1) + offsetBefore);
+        var local = _localTimes.FindAtOrBefore(
+            Math.Min(occurrence + offsetBefore, GetEndOfShiftedTimes(start + offset, jump) - 1));
         return local >= start + offsetBefore ? local - offsetBefore : LocalTimes.NoPreviousMatch;
     }
 

@@ -70,7 +70,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         _sessionTracker = new SessionTracker(
             host, _proposalLanes, _dispatcher, new PayloadSource(host, payloads, _clock, time, options, logger), _clock,
             _backgroundTasks, options, logger);
-        var planner = new BlockPlanner(payloads, _clock, options.PlanningScheduler ?? scheduler, logger);
+        var planner = new BlockPlanner(payloads, _clock, options.PlanningScheduler ?? scheduler);
         _scheduleDriver =
             new ScheduleDriver(host, _proposalLanes, _dispatcher, planner, _backgroundTasks, time, options, logger);
         _components =
@@ -200,6 +200,15 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// <see cref="ResultCode.NotSettled"/> can then be retried.
     /// </summary>
     public Task WhenNextBlockPlannedAsync() => _scheduleDriver.WhenNextBlockPlannedAsync();
+
+    /// <inheritdoc cref="ScheduleDriver.ListFailures"/>
+    public PlanningFailure[] ListPlanningFailures() => _scheduleDriver.ListFailures();
+
+    /// <summary>Why a schedule's current definition cannot be planned; null if it can.</summary>
+    public PlanningFailure? FindPlanningFailure(long scheduleId) => _scheduleDriver.FindFailure(scheduleId);
+
+    /// <inheritdoc cref="ScheduleDriver.AbandonDefinitionAsync"/>
+    public Task AbandonDefinitionAsync(PlanningFailure failure) => _scheduleDriver.AbandonDefinitionAsync(failure);
 
     /// <summary>Opens a worker session on a new connection, or resumes the requested session.</summary>
     public async Task<SessionConnection> OpenWorkerSessionAsync(string caller, WorkerHello hello, IWorkerSink sink)

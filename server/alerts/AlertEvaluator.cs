@@ -99,6 +99,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             () => CheckReleasedOrSnoozedAsync(JobsReleased, node.ReleasedJobs.ReleasedJobSeqs));
         RunCheck("rate limits", RateLimitPersists, CheckPersistentRateLimits);
         await RunCheckAsync("late schedules", [ScheduleLate, QueuePaused], CheckLateSchedulesAsync);
+        await RunCheckAsync("unplanned schedules", [ScheduleUnplanned], CheckUnplannedSchedulesAsync);
         await RunCheckAsync(
             "floods", [QueueFlooded], async () => _detectedAlerts.AddRange(await _floodDetector.DetectFloodsAsync()));
         await RunCheckAsync(
@@ -528,6 +529,31 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         bool IsShown(OverdueSchedule schedule) =>
             ++CollectionsMarshal.GetValueRefOrAddDefault(countByNamespace, schedule.NamespaceNumber, out _)
                 <= MaxAlertsPerKind;
+    }
+
+    private Task CheckUnplannedSchedulesAsync() => AddScheduleAlertsAsync(
+        ScheduleUnplanned,
+        node.Runtime.ListPlanningFailures().Select(static failure =>
+            (failure.Request.NamespaceNumber, failure.Request.Revision, failure.Error.Message)));
+
+    // Each name costs a store read, so only the first schedules of a namespace are listed, and the rest are counted.
+    private async Task AddScheduleAlertsAsync(
+        string kind, IEnumerable<(uint Namespace, long Revision, string Cause)> schedules)
+    {
+        foreach (var inNamespace in schedules.GroupBy(schedule => GetNamespaceName(schedule.Namespace)).ToArray())
+        {
+            var listed = inNamespace.Take(MaxAlertsPerKind).ToArray();
+            var revisions = await node.RecordReader.ReadJobsAsync([.. listed.Select(static each => each.Revision)]);
+            _unlistedAlertCounts[new AlertKey(inNamespace.Key, kind, "")] = inNamespace.Count() - listed.Length;
+            _detectedAlerts.AddRange(
+                from each in listed.Zip(revisions)
+                where each.Second.Seq > 0
+                let name = Encoding.UTF8.GetString(each.Second.Id.Span)
+                select new DetectedAlert(new AlertKey(inNamespace.Key, kind, name), 0)
+                {
+                    LookUpCause = () => Task.FromResult(new AlertCause(each.First.Cause)),
+                });
+        }
     }
 
     // Keeps each firing SCHEDULE_LATE alert from resolving while its schedule is still late, even if the scan did not

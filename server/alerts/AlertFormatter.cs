@@ -99,13 +99,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 "These jobs are offered again every minute.",
                 ShellCommand.Of(ns, "worker list", ("--queue", alert.Cause))),
             PoisonJob or JobsReleased or JobsSnoozedTooLong => FormatReturnedJobs(alert, ns, subject),
-            ScheduleLate => (
-                $"Schedule '{subject}' was due {times.FormatElapsed(alert.FiringSinceMs)} ago, "
-                    + $"and has not succeeded. {alert.Cause}",
-                alert.RetriesEndAtMs > times.NowMs
-                    ? $"Its run will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}."
-                    : "",
-                ShellCommand.For(subject, ns, "schedule runs")),
+            ScheduleLate or ScheduleUnplanned => FormatScheduleAlert(alert, ns, subject),
             CalendarExpiring => (
                 $"Calendar '{subject}' has no date {AlertEvaluator.CalendarExpiryWarningDays} or more "
                     + "days ahead. Add holidays.",
@@ -139,6 +133,22 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 "It is quarantined and receives one job at a time. Other workers handle the rest.",
                 ShellCommand.For(subject, ns, "worker drain")),
             _ => (alert.Cause, "", ""),
+        };
+
+    private (string Text, string Unaffected, string Command) FormatScheduleAlert(Alert alert, string ns, string name) =>
+        alert.Key.Kind switch
+        {
+            ScheduleUnplanned => (
+                $"The next runs of schedule '{name}' cannot be computed. {alert.Cause}",
+                "Runs that are already planned still start, and other schedules are not affected.",
+                ShellCommand.For(name, ns, "schedule get")),
+            _ => (
+                $"Schedule '{name}' was due {times.FormatElapsed(alert.FiringSinceMs)} ago, "
+                    + $"and has not succeeded. {alert.Cause}",
+                alert.RetriesEndAtMs > times.NowMs
+                    ? $"Its run will be retried until {times.FormatTimestamp(alert.RetriesEndAtMs)}."
+                    : "",
+                ShellCommand.For(name, ns, "schedule runs")),
         };
 
     private static (string Text, string Unaffected, string Command) FormatBlockedDependents(Alert alert, string ns) => (
@@ -188,9 +198,11 @@ internal sealed class AlertFormatter(RelativeTimes times)
         ShellCommand.For(subject, ns, "key list"));
 
     private static (string Text, string Unaffected, string Command) FormatOverflowSummary(Alert alert) =>
-        ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "", alert.Key.Kind == ScheduleLate
-            ? ShellCommand.Of(alert.Key.Namespace, "schedule list") + " --late"
-            : ShellCommand.Of(alert.Key.Namespace, "queue list"));
+        ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "",
+            GetDefinition(alert.Key.Kind).Subject == V1.AlertSubject.Schedule
+                ? ShellCommand.Of(alert.Key.Namespace, "schedule list")
+                    + (alert.Key.Kind == ScheduleLate ? " --late" : "")
+                : ShellCommand.Of(alert.Key.Namespace, "queue list"));
 
     // Suggests spreading out a large requeue, which could overload a service that has just recovered.
     private static string FormatSpreadOverOption(Alert alert) => alert.Count > 100 ? " --spread-over 10m" : "";

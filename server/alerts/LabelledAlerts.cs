@@ -18,6 +18,8 @@ internal static class LabelledAlerts
     private const int MaxSchedulesReadPerNamespace = Limits.DefaultScheduleQuota;
     private const long MaxBytesReadPerNamespace = 256 << 20;
 
+    private static readonly string[] ScheduleKinds = [AlertKinds.ScheduleLate, AlertKinds.ScheduleUnplanned];
+
     /// <summary>Returns pairs of channel name and matching alert.</summary>
     /// <param name="node">The node. It reads only the schedules of namespaces with a notification to send.</param>
     /// <param name="channels">The channels. Channels without labels are skipped.</param>
@@ -42,7 +44,7 @@ internal static class LabelledAlerts
 
             // An alert about one schedule needs only that schedule.
             var byIsNamed =
-                keys.ToLookup(static key => key is { Kind: AlertKinds.ScheduleLate, SubjectName.Length: > 0 });
+                keys.ToLookup(static key => ScheduleKinds.Contains(key.Kind) && key.SubjectName.Length > 0);
             ScheduleRef[] named =
             [
                 .. byIsNamed[true]
@@ -98,7 +100,7 @@ internal static class LabelledAlerts
         var type = JobBody.Read(schedule.Spec.Body).Type;
         return
         [
-            new AlertKey(ns, AlertKinds.ScheduleLate, Encoding.UTF8.GetString(schedule.Id.Span)),
+            .. ScheduleKinds.Select(kind => new AlertKey(ns, kind, Encoding.UTF8.GetString(schedule.Id.Span))),
             .. AlertKinds.QueueKindNames.Select(name => new AlertKey(ns, name, queue)),
             new AlertKey(ns, AlertKinds.JobsFailing, type),
             new AlertKey(ns, AlertKinds.NoHandler, type),

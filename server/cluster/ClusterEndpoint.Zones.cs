@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Sched.Calendar;
-using Sched.Engine;
 using Sched.Server.Schedules;
 using Sched.Server.Storage;
 using Sched.V1;
@@ -33,7 +32,7 @@ internal sealed partial class ClusterEndpoint
                 data, node.TimeZones, _scheduleLookup.FindTimeZonesInUseAsync));
             var install = request.Data.IsEmpty
                 ? InstalledTimeZones.EmbeddedDataInstallCommand
-                : new InstallTimeZoneData(data.Version, request.Data.ToByteArray());
+                : InstalledTimeZones.CreateUploadCommand(data.Version, request.Data.ToByteArray());
             var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, install);
             ThrowIf(ApiErrors.FromResultCode(applied.Result.Code, install.Version));
             return CreateTimeZoneResponse(applied.LogIndex);

@@ -110,6 +110,13 @@ internal static class AlertKinds
     /// </remarks>
     public const string ScheduleLate = "SCHEDULE_LATE";
 
+    /// <summary>The leader cannot compute a schedule's next runs. It tries again every ten seconds.</summary>
+    /// <remarks>
+    /// The message has the error. Put the schedule with corrected times, or delete it. If the error ends by itself,
+    /// the misfire policy decides which missed runs start.
+    /// </remarks>
+    public const string ScheduleUnplanned = "SCHEDULE_UNPLANNED";
+
     /// <summary>The last date of a calendar that schedules use is less than 30 days away, or has passed.</summary>
     /// <remarks>
     /// Add the next holidays with <c>schedctl calendar put NAME --add --date DATE</c> or <c>--from-ics FILE</c>. A
@@ -199,6 +206,7 @@ internal static class AlertKinds
         new(JobsReleased, AlertSeverity.Warning, AlertSubject.JobType),
         new(JobsSnoozedTooLong, AlertSeverity.Info, AlertSubject.JobType),
         new(ScheduleLate, AlertSeverity.Warning, AlertSubject.Schedule),
+        new(ScheduleUnplanned, AlertSeverity.Warning, AlertSubject.Schedule),
         new(CalendarExpiring, AlertSeverity.Warning, AlertSubject.Calendar),
         new(BatchOpen, AlertSeverity.Info, AlertSubject.Batch),
         new(BatchFailed, AlertSeverity.Warning, AlertSubject.Batch) { HasFailedJobs = true },

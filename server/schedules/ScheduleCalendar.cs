@@ -12,24 +12,19 @@ namespace Sched.Server.Schedules;
 
 /// <summary>
 /// Compiles stored schedule definitions for the leader and computes their fire times. Compiled definitions are cached,
-/// because compiling is expensive and many schedules share the same timing rules. Not thread-safe.
+/// because many schedules share the same timing rules. Not thread-safe.
 /// </summary>
-internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalendar
+internal sealed class ScheduleCalendar(bool updatesTimeZones = false) : ICalendar
 {
     private const int MaxCachedSchedules = 10_000;
 
     // Replaced definitions stay in the cache, and no quota counts them.
     private const long MaxCachedBytes = 32 << 20;
 
-    // Upper estimates of what the cache keeps. An RRULE also keeps expanded times.
+    // Upper estimates of what the cache keeps. An RRULE also keeps up to 1,000 times of day.
     private const int BytesPerEncodedByte = 4;
     private const int BytesPerRule = 512;
-    private const int BytesPerRRule = 1_024;
-
-    // Limits on calendar search steps for a quick read (a few milliseconds) and for a normal read. The normal limit is
-    // higher than the validation limit, because a schedule may have to catch up after a long outage.
-    private const long MaxQuickReadSteps = 5_000;
-    private const long MaxSearchSteps = 4 * ScheduleTimesValidator.MaxCalendarSteps;
+    private const int BytesPerRRule = 5 * 1_024;
 
     private static readonly byte[] PingQueuePrefix = Encoding.UTF8.GetBytes(PingQueue.Of(""));
 
@@ -42,11 +37,10 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
     private long _cachedBytes;
     private long _maxSteps;
 
-    public InstallTimeZoneData? DefaultTimeZoneData => own;
-
-    public bool IsOverBudget => _stepBudget.RemainingSteps == 0;
-
     public long UsedSteps => _maxSteps - _stepBudget.RemainingSteps;
+
+    public InstallTimeZoneData? FindTimeZoneUpdate(in ZoneFile installed) =>
+        updatesTimeZones ? InstalledTimeZones.FindUpdate(in installed) : null;
 
     public void SetTimeZoneData(in ZoneFile zones)
     {
@@ -58,9 +52,10 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         }
     }
 
-    public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
+    public ISchedule ParseSchedule(
+        ReadOnlyMemory<byte> definition, long maxSteps = long.MaxValue, CalendarView? holidays = null)
     {
-        _maxSteps = isQuick ? MaxQuickReadSteps : MaxSearchSteps;
+        _maxSteps = maxSteps;
         _stepBudget.Reset(_maxSteps);
         var times = ExtractTimesField(definition);
         var schedule = _compiledSchedules.TryGetValue(("", times, holidays?.Revision ?? 0), out var known)
@@ -121,8 +116,7 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
             }
 
             schedule = new Schedule(ScheduleTimesCompiler.Compile(
-                stored, SelectTimeZoneData(stored.Times.TimeZone), _stepBudget,
-                _calendarsByRevision.GetValueOrDefault(revision)));
+                stored, _timeZoneData, _stepBudget, _calendarsByRevision.GetValueOrDefault(revision)));
 
             // Copy the key: a slice would keep the whole record in memory.
             _compiledSchedules.Add((owner, ByteString.CopyFrom(times.Span), revision), schedule);
@@ -133,8 +127,7 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
     }
 
     private static long EstimateRuleBytes(V1.ScheduleTimes times) =>
-        (BytesPerRule * (times.Cron.Count + times.Every.Count + times.At.Count))
-        + times.Rrule.Sum(static rule => BytesPerRRule + (sizeof(long) * new RRuleSpec(rule).EstimateStoredTimes()));
+        (BytesPerRule * (times.Cron.Count + times.Every.Count + times.At.Count)) + (BytesPerRRule * times.Rrule.Count);
 
     private void ClearCache()
     {
@@ -142,13 +135,6 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         _calendarsByRevision.Clear();
         _cachedBytes = 0;
     }
-
-    // If the installed data lacks a zone that a schedule uses, fall back to the embedded data. Otherwise the schedule
-    // would never fire.
-    private ZoneData SelectTimeZoneData(string zone) =>
-        zone.Length > 0 && !_timeZoneData.HasZone(zone) && ZoneData.Embedded.HasZone(zone)
-            ? ZoneData.Embedded
-            : _timeZoneData;
 
     private sealed record Schedule(CompiledSchedule Times) : ISchedule
     {

@@ -276,6 +276,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             errors[i] ??= await _authorizer.AuthorizeSetAsync(caller, ns, put);
             var owner = owners?[i] ?? await _authorizer.ResolveOwnerForPutAsync(caller, ns, put);
             errors[i] ??= await RunCalendarQueryAsync(() => converter.ValidateAndConvert(put, field, out spec, owner));
+
+            // A revert restores rules that were accepted before.
+            errors[i] ??= owners is null ? await ValidateNewRulesAsync(put, field, ns, context) : null;
             if (errors[i] is null)
             {
                 specs.Add(i, spec);
@@ -446,6 +449,12 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 {
                     // Do not retry while the cluster is rejecting new work, for example because the disk is full.
                     results[positions[i]] = new ScheduleResult { Error = rejection.ToItemError() };
+                }
+                else if (result.Code == ResultCode.NotSettled
+                    && await HandlePlanningFailureAsync(ns, nameOf(positions[i]), isPut: queue is not null)
+                        is { } error)
+                {
+                    results[positions[i]] = new ScheduleResult { Error = error.ToItemError() };
                 }
                 else if (result.Code == ResultCode.Partial
                     || (result.Code is ResultCode.NotSettled or ResultCode.ChangedConcurrently

@@ -14,11 +14,6 @@ internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones
 {
     private const int MaxUpcomingOccurrences = 10;
 
-    // The maximum number of candidate occurrences examined, because a schedule's exclusions may remove almost all of
-    // them.
-    private const int MaxCandidateOccurrences = 20_000;
-    private const long EndOfCalendarUnixMs = 7_258_118_400_000;
-
     /// <param name="revision">The schedule's current revision record.</param>
     public Schedule ToMessage(ScheduleView view, in JobRecord revision, string queue)
     {
@@ -68,7 +63,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones
 
     /// <summary>
     /// Returns the schedule's next occurrences, using the engine's due times for those that are already planned.
-    /// Returns fewer if the calendar's step budget runs out.
+    /// Returns fewer if the calendar's step budget runs out, or the definition cannot be planned.
     /// </summary>
     public List<UpcomingOccurrence> ListUpcomingOccurrences(ScheduleView view, JobRecord revision)
     {
@@ -111,14 +106,13 @@ internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones
         {
             next.AddRange(ScheduleTimesCompiler
                 .Compile(ScheduleSpec.Parser.ParseFrom(definition.Span), zones, budget, calendar)
-                .Explain(epochUnixMs + fromMs, EndOfCalendarUnixMs, includeSkipped: true)
-                .Take(MaxCandidateOccurrences)
-                .Where(static row => row.Fires)
+                .ListRuns(epochUnixMs + fromMs)
                 .Take(MaxUpcomingOccurrences)
                 .Select(row => ToMessage(in row, planned)));
         }
-        catch (CalendarException) when (budget.RemainingSteps == 0)
+        catch (CalendarException)
         {
+            // The schedule must stay readable, so that it can be corrected. An alert reports why it cannot be planned.
         }
 
         return next;

@@ -223,13 +223,15 @@ internal sealed class ScheduleRequestConverter(
         : 0;
 
     /// <summary>
-    /// Returns the times as they are stored: with UTC as the default, without a Windows name, and with RRULEs in upper
-    /// case, which is the only form that every release reads.
+    /// Returns the times as they are stored: with UTC as the default, without a Windows name, with cron patterns in
+    /// standard syntax, and with RRULEs in upper case. Only this form is read by every release.
     /// </summary>
     public static ScheduleTimes Normalize(ScheduleTimes times)
     {
         var stored = times.Clone();
         stored.TimeZone = times.TimeZone.Length == 0 ? "UTC" : ZoneData.ToIanaName(times.TimeZone);
+        stored.Cron.Clear();
+        stored.Cron.Add(times.Cron.Select(CronSpec.Normalize));
         stored.Rrule.Clear();
         stored.Rrule.Add(times.Rrule.Select(RRuleSpec.Normalize));
         return stored;

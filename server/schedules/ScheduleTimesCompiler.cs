@@ -15,10 +15,13 @@ internal static class ScheduleTimesCompiler
     public static bool ShiftsToBusinessDays(ScheduleTimes times) =>
         times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip || times.BusinessDay != 0;
 
-    /// <summary>Reads a stored definition.</summary>
+    /// <summary>Reads a stored definition. If the data lacks its time zone, the embedded data is used.</summary>
     public static CompiledSchedule Compile(
         ScheduleSpec stored, ZoneData zones, StepBudget budget, BusinessCalendar? calendar = null) =>
-        Compile(stored.Times, stored.Name, zones, budget, calendar);
+        Compile(
+            stored.Times, stored.Name,
+            stored.Times.TimeZone.Length == 0 || zones.HasZone(stored.Times.TimeZone) ? zones : ZoneData.Embedded,
+            budget, calendar);
 
     /// <param name="qualifiedName">The result of <see cref="GetQualifiedName"/>.</param>
     public static CompiledSchedule Compile(

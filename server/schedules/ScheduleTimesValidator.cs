@@ -19,7 +19,7 @@ internal sealed class ScheduleTimesValidator(
 {
     /// <summary>
     /// The maximum number of calendar steps to validate the schedules in one request: at most two seconds of work. A
-    /// cron pattern takes one step, most recurrence rules a few hundred.
+    /// cron pattern takes one step, most recurrence rules a few dozen.
     /// </summary>
     public const long MaxCalendarSteps = 2_000_000;
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Sched.Calendar;
 using Sched.Cli.Calendars;
-using Sched.Cli.Import;
 
 namespace Sched.Cli.Schedules;
 
@@ -172,9 +171,6 @@ internal sealed class ExplainCommand
     // 'other' is the definition to compare with; null unless --diff names a YAML file.
     private int Run(ParseResult parsed, ScheduleDefinition definition, ScheduleDefinition? other)
     {
-        ForeignCronDetector.Warn(
-            definition.Specs.OfType<CronSpec>().Select(static spec => spec.Pattern), _environment,
-            parsed.GetValue(_globals.Output) == OutputFormat.Json);
         var zones = ReadZones(parsed.GetValue(_zoneData));
         var compiled = Ready(parsed, definition, zones);
         var from = Occurrence("--from", parsed.GetValue(_from)!, compiled);
@@ -325,7 +321,11 @@ internal sealed class ExplainCommand
             RRuleSpec => "--rrule",
             _ => "--at",
         };
-        return ParseOption(option, () => new CompiledSchedule(definition, zones));
+        return ParseOption(option, () =>
+        {
+            definition.Specs.ToList().ForEach(static spec => spec.ValidateNew());
+            return new CompiledSchedule(definition, zones);
+        });
     }
 
     private static ZoneData ReadZones(string? path)

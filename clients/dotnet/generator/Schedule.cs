@@ -88,6 +88,7 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
 
             foreach (var pattern in Cron)
             {
+                CronParser.ValidateNew(pattern);
                 _ = CronPattern.Parse(pattern, default);
             }
         }

@@ -300,7 +300,7 @@ internal sealed class TestNode : IAsyncDisposable
             {
                 RequiresApiTokens = self.Settings.RequiresApiTokens,
                 Bootstrap = new ClusterBootstrap(self, _peers),
-                FireTimeCalculator = new ScheduleCalendar(InstalledTimeZones.EmbeddedDataInstallCommand),
+                FireTimeCalculator = new ScheduleCalendar(updatesTimeZones: true),
                 BulkStepSource = new BulkSearch(replica),
                 SessionClock = silence,
             },

@@ -33,4 +33,8 @@ internal sealed record CronField(string Name, int Min, int Max, string[] ValueNa
         : $"{Min}-{Max} or {ValueNames[0]}-{ValueNames[^1]}";
 
     public bool IsDayField => this == DayOfMonth || this == DayOfWeek;
+
+    /// <summary>Writes a value, by name if it has one.</summary>
+    public string FormatValue(int value) =>
+        ValueNames.Length == 0 ? $"{value}" : ValueNames[(value - Min) % ValueNames.Length];
 }

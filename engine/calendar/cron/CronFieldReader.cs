@@ -50,7 +50,8 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         }
         else if (_field == CronField.Minute || _field == CronField.Hour)
         {
-            masks.IsIntervalLike |= text[0] == '*' || text.StartsWith("H/");
+            masks.IsIntervalLike |=
+                text[0] == '*' || text.StartsWith("H/") || (text[0] == '0' && text.TrimStart('0').StartsWith("/"));
         }
 
         if (text.LastIndexOf('+') is >= 0 and var plus && (plus > 0 || _field != CronField.DayOfWeek))
@@ -85,7 +86,7 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
             default:
                 if (!CronSpecialDayParser.TryParseElement(in element, isList, ref masks))
                 {
-                    ParseValueOrRange(in element, ref masks);
+                    ParseValuesOrShorthand(in element, ref masks);
                 }
 
                 break;
@@ -107,6 +108,20 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         AddRangeWithStep(in element, "", _field.Min, _field.Max, ref masks);
     }
 
+    private void ParseValuesOrShorthand(in CronElement element, ref CronMasks masks)
+    {
+        if (CronShorthand.Expand(in element) is not { } list)
+        {
+            ParseValueOrRange(in element, ref masks);
+            return;
+        }
+
+        foreach (var standard in list.Split(','))
+        {
+            ParseElement(new CronElement(_field, standard.AsSpan(), element.Position), isList: true, ref masks);
+        }
+    }
+
     /// <summary>Parses <c>a</c>, <c>a-b</c> and <c>a-b/n</c>.</summary>
     private void ParseValueOrRange(in CronElement element, ref CronMasks masks)
     {
@@ -114,56 +129,15 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         var slash = text.IndexOf('/');
         var range = slash < 0 ? text : text[..slash];
         var dash = range.IndexOf('-');
+        var from = element.ParseValue(dash < 0 ? range : range[..dash]);
         if (dash < 0)
         {
-            var value = element.ParseValue(range);
-            if (slash >= 0)
-            {
-                var last = _field == CronField.DayOfWeek ? Math.Max(6, value) : _field.Max;
-                throw element.CreateError(
-                    "is a step without a range", $"{value}-{last}/{element.ParseStep(text[(slash + 1)..])}");
-            }
-
-            SetValueBit(value, ref masks);
+            SetValueBit(from, ref masks);
             return;
         }
 
-        var from = element.ParseValue(range[..dash]);
         var to = element.ParseValue(range[(dash + 1)..]);
-        if (from > to)
-        {
-            throw WrappedRangeError(in element, from, to, slash < 0 ? 1 : element.ParseStep(text[(slash + 1)..]));
-        }
-
         AddRangeWithStep(in element, slash < 0 ? "" : text[slash..], from, to, ref masks);
-    }
-
-    private CalendarException WrappedRangeError(in CronElement element, int from, int to, int step)
-    {
-        if (_field == CronField.DayOfWeek && to == 0 && step == 1)
-        {
-            return element.CreateError("is a range that wraps", from == 6 ? "6,7" : $"{from}-7");
-        }
-
-        var last = _field == CronField.DayOfWeek ? 6 : _field.Max;
-        var count = last - _field.Min + 1;
-        from = from > last ? _field.Min : from;
-        if (from <= to)
-        {
-            // The range only wraps because Sunday is written as 7, so suggest 0 instead.
-            return element.CreateError("is a range that wraps", $"{from}-{to}{(step > 1 ? $"/{step}" : "")}");
-        }
-
-        var values = new List<int>();
-        for (var value = from; value <= to + count; value += step)
-        {
-            values.Add(value > last ? value - count : value);
-        }
-
-        var upper = from == last ? $"{from}" : $"{from}-{last}";
-        var lower = to == _field.Min ? $"{to}" : $"{_field.Min}-{to}";
-        return element.CreateError(
-            "is a range that wraps", step == 1 ? $"{upper},{lower}" : string.Join(',', values.Order()));
     }
 
     /// <summary>Parses <c>H</c>, <c>H/n</c>, <c>H(a-b)</c> and <c>H(a-b)/n</c>.</summary>

@@ -1,8 +1,10 @@
+using System.Text.RegularExpressions;
+
 namespace Sched.Calendar;
 
 /// <summary>
 /// Parses cron patterns as defined by the Open Cron Pattern Specification (1.0 of 2025-07-03, and the drafts up to 1.4
-/// of the same day), plus Jenkins' <c>H</c>. Errors suggest a fix.
+/// of the same day), plus Jenkins' <c>H</c> and the forms of <see cref="CronShorthand"/>. Errors suggest a fix.
 /// </summary>
 internal static class CronParser
 {
@@ -20,6 +22,11 @@ internal static class CronParser
                 0, $"The pattern has {text.Length} characters. The maximum is {Limits.MaxPatternLength}.");
         }
 
+        if (text.AsSpan().Contains('?') && CronDialects.DescribeInvalid(text) is { } otherDialect)
+        {
+            throw CreateError(0, otherDialect);
+        }
+
         ValidateCharacters(text);
         var trimmed = text.AsSpan().Trim(" \t");
         if (trimmed.Length == 0)
@@ -30,7 +37,44 @@ internal static class CronParser
         return trimmed[0] == '@' ? ParseFields(ExpandNickname(trimmed), in key) : ParseFields(text, in key);
     }
 
-    private static CronMasks ParseFields(string text, in HashKey key)
+    /// <summary>Rejects a pattern that Quartz would read differently, or that is too long to store.</summary>
+    public static void ValidateNew(string text)
+    {
+        if (text.Length <= Limits.MaxPatternLength && CronDialects.DescribeQuartz(text) is { } quartz)
+        {
+            throw CreateError(0, quartz);
+        }
+
+        if (Normalize(text).Length is > Limits.MaxPatternLength and var length)
+        {
+            throw CreateError(
+                0, $"The pattern has {length} characters with its ranges written out. The maximum is "
+                + $"{Limits.MaxPatternLength}.");
+        }
+    }
+
+    /// <summary>Replaces each <see cref="CronShorthand"/>, and keeps the rest. Invalid text is unchanged.</summary>
+    public static string Normalize(string text)
+    {
+        var words = new Range[Fields.Length + 1];
+        var count = SplitFields(text, words);
+        try
+        {
+            return count is < 5 or > 7 ? text : Regex.Replace(text, @"[^ \t,+]+", element =>
+            {
+                var index = words.Take(count).Count(word => word.End.GetOffset(text.Length) <= element.Index);
+                var field = Fields[count == 5 ? index + 1 : index];
+                return CronShorthand.Expand(new CronElement(field, element.Value.AsSpan(), 0)) ?? element.Value;
+            });
+        }
+        catch (CalendarException)
+        {
+            return text;
+        }
+    }
+
+    /// <summary>Reads five to seven fields.</summary>
+    public static CronMasks ParseFields(string text, in HashKey key)
     {
         Span<Range> words = stackalloc Range[Fields.Length + 1];
         var count = SplitFields(text, words);
@@ -89,6 +133,11 @@ internal static class CronParser
         if (text.StartsWith("CRON_TZ=", StringComparison.Ordinal) || text.StartsWith("TZ=", StringComparison.Ordinal))
         {
             throw CreateError(1, "A pattern cannot contain a time zone. Set the schedule's time zone instead.");
+        }
+
+        if (text.StartsWith("rate(", StringComparison.Ordinal))
+        {
+            throw CreateError(1, $"'{text}' is an EventBridge rate, not a cron pattern. Set the duration in 'every'.");
         }
 
         for (var i = 0; i < text.Length; i++)

@@ -11,15 +11,14 @@ internal enum RRuleFrequency
     Yearly,
 }
 
-/// <summary>
-/// Reads an RRULE of RFC 5545 and checks each part, so that Ical.Net only receives rules that it can handle.
-/// </summary>
+/// <summary>An element of BYDAY, such as <c>-1FR</c>.</summary>
+/// <param name="DayOfWeek">0 is Sunday, 6 is Saturday.</param>
+/// <param name="Ordinal">Which of these weekdays, counted from the end if negative; 0 for all.</param>
+internal readonly record struct RRuleWeekday(int DayOfWeek, int Ordinal);
+
+/// <summary>Reads an RRULE of RFC 5545 and checks each part.</summary>
 internal sealed class ParsedRRule
 {
-    // Ical.Net loses the rest of a period if the next one is after the year 9999. Longer intervals are shortened to
-    // these 1,000 years, which changes no fire time before 2200.
-    private const int MaxIntervalDays = 366_000;
-
     private static readonly string[] SubDailyFrequencies = ["SECONDLY", "MINUTELY", "HOURLY"];
     private static readonly string[] TimeOfDayLists = ["BYHOUR", "BYMINUTE", "BYSECOND"];
     private static readonly string[] WeekdayCodes = ["SU", "MO", "TU", "WE", "TH", "FR", "SA"];
@@ -36,31 +35,18 @@ internal sealed class ParsedRRule
     /// <summary>DTSTART as local time. Default: 1970-01-01T00:00.</summary>
     public DateTime DtStart { get; private set; } = DateTime.UnixEpoch;
 
-    /// <summary>UNTIL as local time. Default: the end of the year 9999, where Ical.Net stops.</summary>
-    public DateTime Until { get; private set; } = DateTime.MaxValue;
+    public long StartLocalSeconds => ToLocalSeconds(DtStart);
+
+    /// <summary>UNTIL; <see cref="long.MaxValue"/> if the rule has none.</summary>
+    public long UntilLocalSeconds { get; private set; } = long.MaxValue;
 
     /// <summary>The value of COUNT; 0 if the rule has none.</summary>
     public int Count { get; private set; }
 
-    public bool HasCount => _partsByName.ContainsKey("COUNT");
-
     public int Interval { get; private set; } = 1;
 
-    /// <summary>Number of times of day in the rule.</summary>
-    public long TimesOfDayCount { get; private set; }
-
-    /// <summary>
-    /// The number of candidates to check on a day of a period without an occurrence: the day itself, or each of its
-    /// times if BYSETPOS can reject a period that has a matching day.
-    /// </summary>
-    public long CandidatesPerEmptyDay { get; private set; }
-
-    /// <summary>The rule without DTSTART, with its parts in a fixed order.</summary>
-    public string NormalizedRule => string.Join(
-        ';',
-        _partsByName.Where(static part => part.Key == "FREQ")
-            .Concat(_partsByName.Where(static part => part.Key != "FREQ"))
-            .Select(static part => $"{part.Key}={part.Value}"));
+    /// <summary>WKST: 0 is Sunday. Default: Monday.</summary>
+    public int WeekStart => Array.IndexOf(WeekdayCodes, _partsByName.GetValueOrDefault("WKST", "MO"));
 
     public static ParsedRRule Parse(string text)
     {
@@ -80,6 +66,42 @@ internal sealed class ParsedRRule
         rule.ValidatePartCombinations();
         return rule;
     }
+
+    public bool Has(string part) => _partsByName.ContainsKey(part);
+
+    /// <summary>The distinct numbers of a BY list, in order; empty if the rule omits it.</summary>
+    public int[] GetNumbers(string list) => [.. GetElements(list).Select(ToNumber).Distinct().Order()];
+
+    public RRuleWeekday[] GetWeekdays() =>
+    [
+        .. GetElements("BYDAY").Distinct().Select(static element => new RRuleWeekday(
+            Array.IndexOf(WeekdayCodes, element[^2..]), element.Length == 2 ? 0 : ToNumber(element[..^2]))),
+    ];
+
+    /// <summary>The times of day, in order. What the rule omits comes from DTSTART.</summary>
+    public int[] GetSecondsOfDay()
+    {
+        var (minutes, seconds) = (GetOr("BYMINUTE", DtStart.Minute), GetOr("BYSECOND", DtStart.Second));
+        return
+        [
+            .. from hour in GetOr("BYHOUR", DtStart.Hour)
+               from minute in minutes
+               from second in seconds
+               select (hour * 3_600) + (minute * 60) + second,
+        ];
+
+        int[] GetOr(string list, int fromStart) => Has(list) ? GetNumbers(list) : [fromStart];
+    }
+
+    public CalendarException CreateError(string part, string message) =>
+        CreateError(part, FindPartPosition(part), message);
+
+    private string[] GetElements(string list) => _partsByName.TryGetValue(list, out var value) ? value.Split(',') : [];
+
+    private static int ToNumber(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+    private static long ToLocalSeconds(DateTime time) =>
+        (time.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
 
     private void ReadParts()
     {
@@ -153,7 +175,7 @@ internal sealed class ParsedRRule
     {
         var product = 1L;
         var times = 1L;
-        foreach (var (name, value) in _partsByName.ToList())
+        foreach (var (name, value) in _partsByName)
         {
             switch (name)
             {
@@ -161,17 +183,15 @@ internal sealed class ParsedRRule
                     break;
                 case "INTERVAL":
                     ValidateNumber(name, value, 1, 100_000, isSigned: false);
-                    var periods = int.Parse(value, CultureInfo.InvariantCulture);
-                    Interval = Math.Min(periods, MaxIntervalDays / DaysPerPeriod);
-                    _partsByName[name] = Interval.ToString(CultureInfo.InvariantCulture);
+                    Interval = ToNumber(value);
                     break;
                 case "COUNT":
                     ValidateNumber(name, value, 1, Limits.MaxRRuleCount, isSigned: false);
-                    Count = int.Parse(value, CultureInfo.InvariantCulture);
+                    Count = ToNumber(value);
                     break;
                 case "UNTIL":
-                    Until = ReadDateTime(name, value, FindPartPosition(name), endOfDay: true);
-                    _partsByName[name] = Until.ToString("yyyyMMdd'T'HHmmss", CultureInfo.InvariantCulture);
+                    UntilLocalSeconds =
+                        ToLocalSeconds(ReadDateTime(name, value, FindPartPosition(name), endOfDay: true));
                     break;
                 case "WKST" when WeekdayCodes.Contains(value):
                     break;
@@ -190,8 +210,6 @@ internal sealed class ParsedRRule
             }
         }
 
-        TimesOfDayCount = times;
-        CandidatesPerEmptyDay = CanSetPositionsRejectMatchingDays() ? times : 1;
         if (times * DaysPerPeriod > Limits.MaxRRuleCandidatesPerPeriod)
         {
             throw CreateError(
@@ -202,21 +220,7 @@ internal sealed class ParsedRRule
         }
     }
 
-    // A matching day has every time of day, so a position up to their number always selects an occurrence.
-    private bool CanSetPositionsRejectMatchingDays()
-    {
-        var times = TimeOfDayLists.Aggregate(1, (product, list) => product * ReadNumbers(list).Distinct().Count());
-        return ReadNumbers("BYSETPOS").All(position => Math.Abs(position) > times);
-
-        IEnumerable<int> ReadNumbers(string list) => _partsByName.GetValueOrDefault(list, "0").Split(',')
-            .Select(static number => int.Parse(number, CultureInfo.InvariantCulture));
-    }
-
-    /// <summary>The length of a BY list; 0 if the rule omits it.</summary>
-    public int CountListValues(string list) =>
-        _partsByName.TryGetValue(list, out var value) ? value.AsSpan().Count(',') + 1 : 0;
-
-    public int DaysPerPeriod => Frequency switch
+    private int DaysPerPeriod => Frequency switch
     {
         RRuleFrequency.Daily => 1,
         RRuleFrequency.Weekly => 7,
@@ -289,7 +293,7 @@ internal sealed class ParsedRRule
         RejectPartIf("BYWEEKNO", Frequency != RRuleFrequency.Yearly, "is allowed only with YEARLY");
         RejectPartIf("BYYEARDAY", Frequency != RRuleFrequency.Yearly, "is allowed only with YEARLY");
         RejectPartIf("BYMONTHDAY", Frequency == RRuleFrequency.Weekly, "is not allowed with WEEKLY");
-        RejectPartIf("UNTIL", HasCount, "and COUNT are mutually exclusive");
+        RejectPartIf("UNTIL", Count > 0, "and COUNT are mutually exclusive");
         RejectPartIf("COUNT", _dtStartText is null, "needs DTSTART");
         var hasOther = _partsByName.Keys.Any(
             static name => name.StartsWith("BY", StringComparison.Ordinal) && name != "BYSETPOS");

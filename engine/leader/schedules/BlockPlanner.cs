@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Sched.Engine;
 using Sched.Engine.Applier;
 
@@ -7,30 +6,23 @@ namespace Sched.Leader;
 /// <summary>
 /// Computes the next occurrences for a block of schedules. This can be slow, so it runs on a separate scheduler.
 /// </summary>
-internal sealed partial class BlockPlanner(
-    IPayloadReader reader, LeaderClock clock, SerialScheduler scheduler, ILogger logger)
+internal sealed class BlockPlanner(IPayloadReader reader, LeaderClock clock, SerialScheduler scheduler)
 {
-    // Once a namespace has used this many calendar steps in a block, its other schedules count as expensive. That is
-    // enough for a full block of cron patterns, or for 200 RRULEs that are not yet cached.
-    private const long MaxStepsPerNamespace = 350_000;
+    // Once a namespace has used this many calendar steps in a block, its other schedules get only the second number.
+    // That is enough for any ordinary schedule, and the rest are left to later blocks, so that they delay no others.
+    private const long MaxStepsPerNamespace = 1_000_000;
+    private const long MaxStepsBeyondShare = 1_000;
 
-    /// <returns>
-    /// One planning result per schedule, to be proposed to the log, and the schedules that were skipped because they
-    /// are too expensive to compute.
-    /// </returns>
-    public async Task<(ScheduleStep[] Steps, List<PlanningRequest> Expensive)> PlanAsync(
-        ICalendar calendar, PlanningBlock block)
+    public async Task<BlockPlan> PlanAsync(ICalendar calendar, PlanningBlock block)
     {
         var records = await reader.ReadJobsAsync([.. block.Requests.Select(static schedule => schedule.Revision)]);
         var nowMs = clock.NowMs();
         return await scheduler.Factory.StartNew(() => Plan(calendar, block, records, nowMs));
     }
 
-    private (ScheduleStep[] Steps, List<PlanningRequest> Expensive) Plan(
-        ICalendar calendar, PlanningBlock block, JobRecord[] records, long nowMs)
+    private static BlockPlan Plan(ICalendar calendar, PlanningBlock block, JobRecord[] records, long nowMs)
     {
-        var (steps, count) = (new ScheduleStep[records.Length], 0);
-        var (expensive, usedSteps) = (new List<PlanningRequest>(), new Dictionary<uint, long>());
+        var (plan, usedSteps) = (new BlockPlan(new List<ScheduleStep>(records.Length)), new Dictionary<uint, long>());
         calendar.SetTimeZoneData(block.TimeZoneData);
         for (var i = 0; i < records.Length; i++)
         {
@@ -43,77 +35,64 @@ internal sealed partial class BlockPlanner(
 
             var request = block.Requests[i];
             var stepsSoFar = usedSteps.GetValueOrDefault(request.NamespaceNumber);
-            if (stepsSoFar >= MaxStepsPerNamespace)
+            var maxSteps = stepsSoFar < MaxStepsPerNamespace ? long.MaxValue : MaxStepsBeyondShare;
+            try
             {
-                expensive.Add(request);
-                continue;
-            }
-
-            var planned = Plan(calendar, in template, in request, block, nowMs);
-            usedSteps[request.NamespaceNumber] = stepsSoFar + calendar.UsedSteps;
-            if (planned is { } step)
-            {
-                if (step.Calendar is null && request.Calendar is { } used)
+                var schedule = calendar.ParseSchedule(template.Definition, maxSteps, request.Calendar);
+                if (Plan(schedule, template.Policy, in request, block.EpochUnixMs, nowMs) is { } step)
                 {
-                    step = step with { Calendar = new CalendarPlan(used.Revision) };
+                    plan.Steps.Add(Complete(step, in request, in records[i]));
                 }
-
-                var job = new NewJob { Id = records[i].Id, Spec = records[i].Spec };
-                steps[count++] = step.Occurrences.Length > 0 ? step with { Job = job } : step;
             }
-            else if (calendar.IsOverBudget && !block.IsRetryWithLargerBudget)
+            catch (Exception) when (calendar.UsedSteps >= maxSteps)
             {
-                expensive.Add(request);
+                plan.PostponedIds.Add(request.ScheduleSeq);
             }
+            catch (Exception error)
+            {
+                // One schedule must not keep the others of its block from being planned.
+                plan.Failures.Add(new PlanningFailure(request, error));
+            }
+
+            usedSteps[request.NamespaceNumber] = stepsSoFar + calendar.UsedSteps;
         }
 
-        Array.Resize(ref steps, count);
-        return (steps, expensive);
+        return plan;
     }
 
-    private ScheduleStep? Plan(
-        ICalendar calendar, in ScheduleTemplate template, in PlanningRequest request, PlanningBlock block, long nowMs)
+    private static ScheduleStep? Plan(
+        ISchedule schedule, SchedulePolicy policy, in PlanningRequest request, long epochUnixMs, long nowMs)
     {
-        try
-        {
-            var schedule =
-                calendar.ParseSchedule(template.Definition, isQuick: !block.IsRetryWithLargerBudget, request.Calendar);
-            schedule = request.FiredRanges.Count == 0 || template.Policy.HasFixedDelay
-                ? schedule
-                : new RewoundSchedule(schedule, request.FiredRanges, block.EpochUnixMs);
-            return template.Policy.MovesOccurrences
-                ? new MovedOccurrencePlanner(schedule, template.Policy, block.EpochUnixMs, nowMs, request).Plan()
-                : new OccurrencePlanner(schedule, template.Policy, block.EpochUnixMs, nowMs).Plan(in request);
-        }
-        catch (Exception) when (calendar.IsOverBudget && !block.IsRetryWithLargerBudget)
-        {
-            return null;
-        }
-        catch (Exception error)
-        {
-            // The definition was validated when it was stored, so this is a bug. Stop planning this schedule, so that
-            // it cannot block the others. Its already planned occurrences are kept.
-            Log.CannotRead(logger, request.ScheduleSeq, error);
-            return request.ReplacedFireTimeMs is null
-                ? new ScheduleStep(request.ScheduleSeq, request.Revision, request.PlanAfterMs, null, [], IsLast: true)
-                : null;
-        }
+        schedule = request.FiredRanges.Count == 0 || policy.HasFixedDelay
+            ? schedule
+            : new RewoundSchedule(schedule, request.FiredRanges, epochUnixMs);
+        return policy.MovesOccurrences
+            ? new MovedOccurrencePlanner(schedule, policy, epochUnixMs, nowMs, request).Plan()
+            : new OccurrencePlanner(schedule, policy, epochUnixMs, nowMs).Plan(in request);
     }
 
-    private static partial class Log
+    private static ScheduleStep Complete(ScheduleStep step, in PlanningRequest request, in JobRecord revision)
     {
-        [LoggerMessage(1, LogLevel.Error, "Cannot read the definition of schedule {Schedule}, so it will no longer "
-            + "fire. Save the schedule again.")]
-        public static partial void CannotRead(ILogger logger, long schedule, Exception error);
+        if (step.Calendar is null && request.Calendar is { } used)
+        {
+            step = step with { Calendar = new CalendarPlan(used.Revision) };
+        }
+
+        return step.Occurrences.Length > 0
+            ? step with { Job = new NewJob { Id = revision.Id, Spec = revision.Spec } }
+            : step;
     }
 }
 
 /// <summary>A block of schedules, plus the other inputs needed to compute their occurrences.</summary>
-internal sealed record PlanningBlock(IReadOnlyList<PlanningRequest> Requests, long EpochUnixMs, ZoneFile TimeZoneData)
+internal sealed record PlanningBlock(IReadOnlyList<PlanningRequest> Requests, long EpochUnixMs, ZoneFile TimeZoneData);
+
+/// <summary>The result of planning a block.</summary>
+/// <param name="Steps">The steps to propose to the log.</param>
+internal sealed record BlockPlan(List<ScheduleStep> Steps)
 {
-    /// <summary>
-    /// True if the block holds a single schedule that was too expensive to compute in a normal block and is being
-    /// retried with a larger budget.
-    /// </summary>
-    public bool IsRetryWithLargerBudget { get; init; }
+    /// <summary>The schedules that need more work than their namespace had left in this block.</summary>
+    public List<long> PostponedIds { get; } = [];
+
+    public List<PlanningFailure> Failures { get; } = [];
 }

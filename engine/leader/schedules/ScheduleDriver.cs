@@ -7,8 +7,8 @@ namespace Sched.Leader;
 
 /// <summary>
 /// Plans the next occurrences of schedules. The engine tracks which schedules need planning, so a new leader resumes
-/// where the previous leader stopped. Fire times are computed on a separate scheduler. Schedules that are expensive to
-/// compute are planned one at a time, and namespaces take turns, so that none waits for another's whole backlog.
+/// where the previous leader stopped. Fire times are computed on a separate scheduler. A schedule that cannot be
+/// planned stays on that list, and is left out of the next blocks so that it does not hold up the others.
 /// </summary>
 internal sealed partial class ScheduleDriver(
     EngineHost host,
@@ -30,14 +30,18 @@ internal sealed partial class ScheduleDriver(
     private const int MaxConcurrentBlocks = 8;
 
     private static readonly TimeSpan DiskFullRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FailureRetryDelay = TimeSpan.FromSeconds(10);
 
     // How long schedules with an armed occurrence wait for a spike to end. A backlog may last for hours, and schedules
     // that were never topped up would have to be planned in the middle of their next spike, perhaps a minute later.
     private static readonly TimeSpan MaxTopUpDelay = TimeSpan.FromSeconds(45);
 
-    private readonly HashSet<long> _scheduleIdsInProgress = [];
-    private readonly RoundRobinQueue<uint, PlanningBlock> _expensiveBlocks = new();
-    private bool _isPlanningExpensiveBlocks;
+    private readonly Dictionary<long, PlanningFailure> _failuresById = [];
+
+    // The schedules that no block may select: those in progress, and those in the next two lists.
+    private readonly HashSet<long> _excludedIds = [];
+    private readonly List<long> _postponedIds = [];
+    private readonly HashSet<long> _recentlyFailedIds = [];
     private bool _isLeading;
     private bool _isScanScheduled;
     private bool _awaitsDispatcherIdle;
@@ -55,9 +59,10 @@ internal sealed partial class ScheduleDriver(
     public void OnTermStarted(in TermStart start)
     {
         _isLeading = true;
-        _timeZoneDataInstallCount = host.Read(static engine => engine.SchedulePlanning.TimeZoneData.InstallCount);
+        var installed = host.Read(static engine => engine.SchedulePlanning.TimeZoneData);
+        _timeZoneDataInstallCount = installed.InstallCount;
         _outdatedTimeZoneScanCursor = 0;
-        if (_timeZoneDataInstallCount == 0 && options.FireTimeCalculator?.DefaultTimeZoneData is { } zones)
+        if (options.FireTimeCalculator?.FindTimeZoneUpdate(in installed) is { } zones)
         {
             tasks.ObserveFailure(InstallTimeZoneDataAsync(zones));
         }
@@ -69,12 +74,9 @@ internal sealed partial class ScheduleDriver(
     {
         _isLeading = false;
         _topUpsWaitingSince = null;
-        foreach (var block in _expensiveBlocks)
-        {
-            ClearInProgress(block);
-        }
-
-        _expensiveBlocks.Clear();
+        _failuresById.Clear();
+        Release(_postponedIds);
+        Release(_recentlyFailedIds);
         SignalBlockCompleted();
     }
 
@@ -92,6 +94,43 @@ internal sealed partial class ScheduleDriver(
     /// </summary>
     public Task WhenNextBlockPlannedAsync() =>
         _runningBlockCount > 0 || _isScanScheduled ? _blockCompletion.Task : Task.CompletedTask;
+
+    /// <summary>Lists the schedules whose current definition failed to be planned at the last attempt.</summary>
+    public PlanningFailure[] ListFailures()
+    {
+        foreach (var id in _failuresById.Keys.Where(id => FindFailure(id) is null).ToArray())
+        {
+            _failuresById.Remove(id);
+        }
+
+        return [.. _failuresById.Values];
+    }
+
+    public PlanningFailure? FindFailure(long scheduleId) =>
+        _failuresById.TryGetValue(scheduleId, out var failure)
+        && host.Read(engine => engine.Schedules.Find(scheduleId)) is { IsPaused: false } schedule
+        && schedule.Revision == failure.Request.Revision
+            ? failure
+            : null;
+
+    /// <summary>
+    /// Ends the planning of a failed definition, for a put that is about to replace it. The engine accepts a put only
+    /// once the old definition's due occurrences are known, which they would never be.
+    /// </summary>
+    public async Task AbandonDefinitionAsync(PlanningFailure failure)
+    {
+        var request = failure.Request;
+        var last = new ScheduleStep(request.ScheduleSeq, request.Revision, request.PlanAfterMs, null, [], IsLast: true)
+        {
+            Calendar = request.Calendar is { } used ? new CalendarPlan(used.Revision) : null,
+        };
+        await lanes.ProposeAsync(new PlanOccurrences([last]) { Zones = _timeZoneDataInstallCount });
+        if (_recentlyFailedIds.Remove(request.ScheduleSeq))
+        {
+            _excludedIds.Remove(request.ScheduleSeq);
+            ScheduleScan();
+        }
+    }
 
     // Schedules a scan for schedules that need planning. The scan is posted rather than run inline, because the async
     // methods that it starts call Wake again, sometimes synchronously, and could recurse until the stack overflows.
@@ -149,12 +188,18 @@ internal sealed partial class ScheduleDriver(
             && (time.GetElapsedTime(since) < MaxTopUpDelay || _runningBlockCount > 0);
         var block = host.Read(engine => new PlanningBlock(
             engine.SchedulePlanning.ListUnplanned(
-                MaxSchedulesPerBlock, _scheduleIdsInProgress, unarmedOnly: defersTopUps, EntryWriter.MaxBytes),
+                MaxSchedulesPerBlock, _excludedIds, unarmedOnly: defersTopUps, EntryWriter.MaxBytes),
             engine.EpochUnixMs, engine.SchedulePlanning.TimeZoneData));
         _outdatedTimeZoneScanCursor =
             block.TimeZoneData.InstallCount == _timeZoneDataInstallCount ? _outdatedTimeZoneScanCursor : 0;
         _timeZoneDataInstallCount = block.TimeZoneData.InstallCount;
-        if (block.Requests.Count == 0 && _runningBlockCount == 0)
+        if (block.Requests.Count == 0 && _postponedIds.Count > 0)
+        {
+            // All other schedules have had their turn.
+            Release(_postponedIds);
+            ScheduleScan();
+        }
+        else if (block.Requests.Count == 0 && _runningBlockCount == 0)
         {
             block = block with { Requests = SelectOutdatedSchedules() };
         }
@@ -164,7 +209,7 @@ internal sealed partial class ScheduleDriver(
             tasks.ObserveFailure(RescanWhenIdleAsync());
         }
 
-        _scheduleIdsInProgress.UnionWith(block.Requests.Select(static schedule => schedule.ScheduleSeq));
+        _excludedIds.UnionWith(block.Requests.Select(static schedule => schedule.ScheduleSeq));
         return block;
     }
 
@@ -225,10 +270,10 @@ internal sealed partial class ScheduleDriver(
     private async Task ProcessBlockAsync(ICalendar calendar, PlanningBlock block)
     {
         var requests = block.Requests;
-        List<PlanningRequest> expensive = [];
+        var plan = new BlockPlan([]);
         try
         {
-            expensive = await PlanAndProposeAsync(calendar, block);
+            plan = await PlanAndProposeAsync(calendar, block);
         }
         catch (Exception error)
         {
@@ -243,96 +288,90 @@ internal sealed partial class ScheduleDriver(
             await Task.Delay(options.RetryDelay, time);
         }
 
-        ClearInProgress(block);
-        DeferExpensiveSchedules(calendar, block, expensive);
+        _excludedIds.ExceptWith(requests.Select(static schedule => schedule.ScheduleSeq));
+        if (_isLeading)
+        {
+            SetAsideUnplanned(plan);
+        }
+
         _runningBlockCount--;
         Invariant.Holds(_runningBlockCount >= 0);
         SignalBlockCompleted();
         ScheduleScan();
     }
 
-    private void ClearInProgress(PlanningBlock block) =>
-        _scheduleIdsInProgress.ExceptWith(block.Requests.Select(static schedule => schedule.ScheduleSeq));
-
-    private void DeferExpensiveSchedules(ICalendar calendar, PlanningBlock block, List<PlanningRequest> expensive)
+    private async Task<BlockPlan> PlanAndProposeAsync(ICalendar calendar, PlanningBlock block)
     {
-        foreach (var schedule in expensive.Where(_ => _isLeading))
+        var plan = await planner.PlanAsync(calendar, block);
+        var results = plan.Steps.Count == 0 ? [] : (await lanes.ProposeAsync(
+            new PlanOccurrences([.. plan.Steps]) { Zones = block.TimeZoneData.InstallCount })).Result.Items;
+        var needsBackoff = results.Length + plan.PostponedIds.Count + plan.Failures.Count == 0;
+        foreach (var (step, result) in plan.Steps.Zip(results))
         {
-            _scheduleIdsInProgress.Add(schedule.ScheduleSeq);
-            _expensiveBlocks.Enqueue(
-                schedule.NamespaceNumber, block with { Requests = [schedule], IsRetryWithLargerBudget = true });
-        }
-
-        if (!_isPlanningExpensiveBlocks)
-        {
-            tasks.ObserveFailure(PlanExpensiveBlocksAsync(calendar));
-        }
-    }
-
-    private async Task PlanExpensiveBlocksAsync(ICalendar calendar)
-    {
-        _isPlanningExpensiveBlocks = true;
-        while (_expensiveBlocks.Count > 0)
-        {
-            _runningBlockCount++;
-            await ProcessBlockAsync(calendar, _expensiveBlocks.Dequeue());
-        }
-
-        _isPlanningExpensiveBlocks = false;
-    }
-
-    /// <returns>The schedules skipped as too expensive to compute.</returns>
-    private async Task<List<PlanningRequest>> PlanAndProposeAsync(ICalendar calendar, PlanningBlock block)
-    {
-        var (requests, _, zones) = block;
-        var (steps, expensive) = await planner.PlanAsync(calendar, block);
-        var isDone = expensive.Count > 0;
-        if (steps.Length > 0)
-        {
-            var applied = await lanes.ProposeAsync(new PlanOccurrences(steps) { Zones = zones.InstallCount });
-            if (requests[0].ReplacedFireTimeMs is not null
-                && Array.Exists(applied.Result.Items, static item => item.Code == ResultCode.RevisionConflict))
+            if (result.Code == ResultCode.Done)
             {
-                // A schedule changed while it was being replanned, so restart the scan for occurrences planned with
-                // older time zone data.
-                _outdatedTimeZoneScanCursor = 0;
+                _failuresById.Remove(step.Schedule);
             }
-
-            await StopRejectedSchedulesAsync(steps, applied.Result.Items, zones.InstallCount);
-            isDone = Array.TrueForAll(applied.Result.Items, static item => item.Code == ResultCode.Done);
+            else if (result.Code == ResultCode.OutOfBounds)
+            {
+                plan.Failures.Add(new PlanningFailure(
+                    block.Requests.First(request => request.ScheduleSeq == step.Schedule),
+                    new InvalidOperationException("Its next occurrences are outside the supported range.")));
+            }
+            else
+            {
+                needsBackoff = true;
+            }
         }
 
-        if (!isDone)
+        if (block.Requests[0].ReplacedFireTimeMs is not null && (plan.PostponedIds.Count > 0
+            || Array.Exists(results, static item => item.Code == ResultCode.RevisionConflict)))
         {
-            // These schedules are still on the planning list. Back off, or they could be proposed and rejected in a
-            // tight loop.
+            // A schedule was postponed, or changed while it was being replanned. Only a new scan finds it again.
+            _outdatedTimeZoneScanCursor = 0;
+        }
+
+        if (needsBackoff)
+        {
+            // These schedules are still on the planning list, and could be proposed and rejected in a tight loop.
             await Task.Delay(options.RetryDelay, time);
         }
 
-        return expensive;
+        return plan;
     }
 
-    // The engine would reject an out-of-bounds step on every retry, and the retries would fill the log and displace
-    // other schedules. So planning ends for its schedule. A rejected replacement is not retried in the first place.
-    private async Task StopRejectedSchedulesAsync(ScheduleStep[] steps, ItemResult[] results, int zones)
+    private void SetAsideUnplanned(BlockPlan plan)
     {
-        List<ScheduleStep> finalSteps = [];
-        foreach (var (step, result) in steps.Zip(results))
+        _postponedIds.AddRange(plan.PostponedIds);
+        _excludedIds.UnionWith(plan.PostponedIds);
+        foreach (var failure in plan.Failures)
         {
-            if (result.Code == ResultCode.OutOfBounds && step.ReplacedFireTimeMs is null)
+            var id = failure.Request.ScheduleSeq;
+            if (FindFailure(id) is null)
             {
-                Log.Rejected(logger, step.Schedule);
-                finalSteps.Add(new ScheduleStep(step.Schedule, step.Revision, step.AfterMs, null, [], IsLast: true)
-                {
-                    Calendar = step.Calendar is { } plan ? new CalendarPlan(plan.CalendarRevision) : null,
-                });
+                Log.CannotCompute(logger, id, failure.Error);
+            }
+
+            _failuresById[id] = failure;
+            _excludedIds.Add(id);
+            if (_recentlyFailedIds.Add(id) && _recentlyFailedIds.Count == 1)
+            {
+                tasks.ObserveFailure(RetryFailuresAsync());
             }
         }
+    }
 
-        if (finalSteps.Count > 0)
-        {
-            await lanes.ProposeAsync(new PlanOccurrences([.. finalSteps]) { Zones = zones });
-        }
+    private async Task RetryFailuresAsync()
+    {
+        await Task.Delay(FailureRetryDelay, time);
+        Release(_recentlyFailedIds);
+        ScheduleScan();
+    }
+
+    private void Release(ICollection<long> ids)
+    {
+        _excludedIds.ExceptWith(ids);
+        ids.Clear();
     }
 
     private static partial class Log
@@ -345,8 +384,7 @@ internal sealed partial class ScheduleDriver(
             + "will try again.")]
         public static partial void CannotInstall(ILogger logger, string version, Exception error);
 
-        [LoggerMessage(4, LogLevel.Error, "The next occurrences of schedule {Schedule} are outside the supported "
-            + "range, so it will no longer fire. Change the schedule's times.")]
-        public static partial void Rejected(ILogger logger, long schedule);
+        [LoggerMessage(4, LogLevel.Error, "Cannot compute the next occurrences of schedule {Schedule}. Retrying.")]
+        public static partial void CannotCompute(ILogger logger, long schedule, Exception error);
     }
 }

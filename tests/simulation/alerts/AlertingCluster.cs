@@ -25,8 +25,13 @@ internal sealed class AlertingCluster : IDisposable
     private Func<Task> _endWatch;
 
     public AlertingCluster(TimeSpan period)
+        : this(new PeriodicCalendar((long)period.TotalMilliseconds))
     {
-        Leader = new FaultFreeLeader(new PeriodicCalendar((long)period.TotalMilliseconds), _store);
+    }
+
+    public AlertingCluster(Sched.Leader.ICalendar calendar)
+    {
+        Leader = new FaultFreeLeader(calendar, _store);
         Leader.Applied += applied => Note(applied.Entry.Commands);
         Reader = new FaultyReader(_store);
         _endWatch = Watch();

@@ -6,7 +6,7 @@ namespace Sched.Tests.Simulation.Leader;
 
 /// <summary>
 /// When the engine rejects a command that the leader itself proposed, the work stays pending. The leader must back off
-/// before proposing it again, or give up if it can never succeed, so that a persistent fault does not fill the log.
+/// before proposing it again, so that a persistent fault does not fill the log.
 /// </summary>
 public sealed class RejectedStepTests : IDisposable
 {
@@ -26,14 +26,17 @@ public sealed class RejectedStepTests : IDisposable
     }
 
     [Fact]
-    public void Out_of_bounds_occurrences_end_the_planning_of_their_schedule_only()
+    public void A_schedule_with_out_of_bounds_occurrences_is_retried_later_and_delays_no_other()
     {
         _calendar.Day = int.MinValue;
-        Assert.Equal(2, PutAndCountProposals());
+        Assert.Equal(1, PutAndCountProposals());
 
         _calendar.Day = 1;
         Assert.Equal(1, PutAndCountProposals());
         Assert.Equal([0, 2], _leader.Schedules().Select(static schedule => schedule.UpcomingOccurrences.Count).Order());
+
+        _leader.Rest(TimeSpan.FromSeconds(10));
+        Assert.Equal([2, 2], _leader.Schedules().Select(static schedule => schedule.UpcomingOccurrences.Count));
     }
 
     private int PutAndCountProposals()
@@ -60,16 +63,12 @@ public sealed class RejectedStepTests : IDisposable
         /// <summary>If true, the next fire time is not after the previous fire time.</summary>
         public bool IsStuck { get; set; }
 
-        public InstallTimeZoneData? DefaultTimeZoneData => null;
-
-        public bool IsOverBudget => false;
-
         public void SetTimeZoneData(in ZoneFile zones)
         {
         }
 
         public ISchedule ParseSchedule(
-            ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
+            ReadOnlyMemory<byte> definition, long maxSteps, CalendarView? holidays) => this;
 
         public int GetLocalDay(long ms) => Day;
 

@@ -16,10 +16,6 @@ internal sealed class ShortDayCalendar : ICalendar
 
     private readonly ScheduleCalendar _real = new();
 
-    public InstallTimeZoneData? DefaultTimeZoneData => _real.DefaultTimeZoneData;
-
-    public bool IsOverBudget => _real.IsOverBudget;
-
     public long UsedSteps => _real.UsedSteps;
 
     /// <summary>The date of a day of the cycle, counted from 0.</summary>
@@ -27,9 +23,9 @@ internal sealed class ShortDayCalendar : ICalendar
 
     public void SetTimeZoneData(in ZoneFile zones) => _real.SetTimeZoneData(in zones);
 
-    public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
+    public ISchedule ParseSchedule(ReadOnlyMemory<byte> definition, long maxSteps, CalendarView? holidays)
     {
-        var real = _real.ParseSchedule(definition, isQuick, holidays);
+        var real = _real.ParseSchedule(definition, maxSteps, holidays);
         if (holidays is not { Name: Name })
         {
             return real;

@@ -69,7 +69,7 @@ public sealed class LayeringTests
         ["Hangfire.Core"] = [],
         ["Hangfire.PostgreSql"] = [],
         ["Hangfire.Storage.SQLite"] = [],
-        ["Ical.Net"] = ["clients/dotnet/testing", "engine/calendar"],
+        ["Ical.Net"] = [],
         ["KubernetesClient.Aot"] = ["cli"],
         ["MailKit"] = ["clients/dotnet/testing", "server"],
         ["Microsoft.AspNetCore.Mvc.Testing"] = ["clients/dotnet/testing"],

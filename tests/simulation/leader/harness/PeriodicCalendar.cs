@@ -11,14 +11,10 @@ internal sealed class PeriodicCalendar(long periodMs, long shiftMs = 0) : ICalen
     private const long DayMs = 86_400_000;
     private long _phaseMs;
 
-    public InstallTimeZoneData? DefaultTimeZoneData => null;
-
     public void SetTimeZoneData(in ZoneFile zones) => _phaseMs = zones.InstallCount * shiftMs;
 
-    public bool IsOverBudget => false;
-
     public ISchedule ParseSchedule(
-        ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
+        ReadOnlyMemory<byte> definition, long maxSteps, CalendarView? holidays) => this;
 
     public int GetLocalDay(long ms) => (int)(ms / DayMs);
 

@@ -131,24 +131,27 @@ public sealed class ImportMeaningTests
     [InlineData("cron(0 18 ? * MON *)", "0 18 * * MON")]
     public async Task A_pattern_of_Quartz_or_EventBridge_gets_a_hint(string pattern, string ours)
     {
-        MessageAssert.Mentions(ForeignCronDetector.Hint(pattern), $"'{ours}'");
+        MessageAssert.Mentions(Sched.Calendar.CronSpec.DescribeOtherDialect(pattern), $"'{ours}'");
         var terminal = new Terminal();
         Assert.Equal(0, await terminal.RunAsync(
             "schedule", "explain", "--cron", ours, "--from", "2027-01-01", "--to", "2027-02-01"));
-        Assert.Null(ForeignCronDetector.Hint(ours));
+        Assert.Null(Sched.Calendar.CronSpec.DescribeOtherDialect(ours));
         Assert.DoesNotContain($"'{ours}'", terminal.Error, StringComparison.Ordinal);
-        await terminal.RunAsync("schedule", "explain", "--cron", pattern, "--from", "2027-01-01", "--to", "2027-02-01");
+        Assert.Equal(2, await terminal.RunAsync(
+            "schedule", "explain", "--cron", pattern, "--from", "2027-01-01", "--to", "2027-02-01"));
         MessageAssert.Mentions(terminal.Error, $"'{ours}'");
     }
 
     [Theory]
     [InlineData("0 0 12 * * ?")]
     [InlineData("0 0 12 ? * MON-FRI")]
+    [InlineData("0 0 12 ? * 1-7")]
+    [InlineData("0 0 12 ? * 0-4")]
     [InlineData("0 12 * * 1-5")]
     [InlineData("0 0 12 * * 1-5")]
     [InlineData("@daily")]
     public void A_pattern_that_means_the_same_here_gets_no_hint(string pattern) =>
-        Assert.Null(ForeignCronDetector.Hint(pattern));
+        Assert.Null(Sched.Calendar.CronSpec.DescribeOtherDialect(pattern));
 
     [Theory]
     [InlineData("0 0 12 ? * 2-6 /opt/a", "'0 12 * * MON-FRI'")]

@@ -95,7 +95,7 @@ public sealed class ExplainTests
     }
 
     [Theory]
-    [InlineData("--cron|0/15 * * * *", "--cron|1|'0/15'|0-59/15")]
+    [InlineData("--cron|/15 * * * *", "--cron|1|'/15'|*/15")]
     [InlineData("--cron|0 0 * * L", "--cron|9|'L'|6")]
     [InlineData("--cron|0 0 30 2 *", "")]
     [InlineData("--every|1d", "24")]

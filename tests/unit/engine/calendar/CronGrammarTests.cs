@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Sched.Calendar;
 using Sched.Tests.Wording;
 using Xunit;
@@ -37,15 +36,15 @@ public sealed class CronGrammarTests
         Assert.Equal(fires, string.Join(' ', ScheduleBuilder.From(ScheduleBuilder.Cron(pattern), "2026-01-01", 2)));
 
     [Theory]
-    [InlineData("0/15 * * * *", "minute", 1, "'0/15'|0-59/15")]
-    [InlineData("0 5/6 * * *", "hour", 3, "5-23/6")]
-    [InlineData("0 0 * * 1/2", "day of week", 9, "1-6/2")]
+    [InlineData("0 0 * * 1/2", "day of week", 9, "MON-SAT/2|MON-SAT/2,SUN")]
     [InlineData("/30 * * * *", "minute", 1, "*/30")]
-    [InlineData("0 22-2 * * *", "hour", 3, "22-23,0-2")]
-    [InlineData("0 0 * 11-2/2 *", "month", 7, "1,11")]
-    [InlineData("0 0 * * FRI-MON", "day of week", 9, "5-6,0-1")]
-    [InlineData("0 0 * * FRI-SUN", "day of week", 9, "5-7")]
-    [InlineData("0 0 * * SAT-SUN", "day of week", 9, "6,7")]
+    [InlineData("0 0 0 1 1 * 2040-2030", "year", 13, "2030-2040")]
+    [InlineData("0 0 5-0 * *", "day of month", 5, "1-31")]
+    [InlineData("0 8 * * ? *", "pattern", 0, "EventBridge|'0 8 * * *'")]
+    [InlineData("cron(0 8 ? * 2-6 2030)", "pattern", 0, "EventBridge|'0 0 8 * * MON-FRI 2030'")]
+    [InlineData("rate(5 minutes)", "pattern", 1, "EventBridge|'every'")]
+    [InlineData("0 0 8 ? * L", "pattern", 0, "Quartz|'0 8 * * SAT'")]
+    [InlineData("0 0 8 ? * 1/2", "pattern", 0, "Quartz|'0 8 * * SUN-SAT/2'")]
     [InlineData("0 0 * * L", "day of week", 9, "6|6L")]
     [InlineData("0 0 1,15W * *", "day of month", 7, "15W")]
     [InlineData("0 0 1-15W * *", "day of month", 5, "")]
@@ -102,26 +101,36 @@ public sealed class CronGrammarTests
         Assert.DoesNotContain('\n', error.OneLineMessage);
     }
 
-    /// <summary>The errors for ranges that wrap and steps without a range suggest a correct replacement.</summary>
-    [Fact]
-    public void Suggested_patterns_have_the_intended_meaning()
+    [Theory]
+    [InlineData("5/15 0/6 2/10 3/4 2/2", "5-59/15 */6 2-31/10 MAR-DEC/4 TUE-SAT/2")]
+    [InlineData("0  22-2\t28-3 nov-feb +FRI-MON", "0  22-23,0-2\t28-31,1-3 NOV-DEC,JAN-FEB +FRI-SAT,SUN-MON")]
+    [InlineData("50-10/7 1,59/5 23-0 * * 6-0 2030/50", "50-59/7,4-10/7 1,59 23,0 * * SAT,SUN 2030-2199/50")]
+    [InlineData("H(1-5)/2 1-5/2 L-3 jan-mar 7-2", "H(1-5)/2 1-5/2 L-3 jan-mar SUN-TUE")]
+    public void A_shorthand_is_normalized_to_a_pattern_with_the_same_times(string pattern, string standard)
     {
-        (int Field, int Min, int Max)[] fields = [(0, 0, 59), (1, 0, 23), (3, 1, 12), (4, 0, 7)];
-        foreach (var (field, min, max) in fields)
-        {
-            for (var from = min; from <= max; from++)
-            {
-                for (var to = min; to < from; to++)
-                {
-                    var wrapped = Bits(field, Replacement(field, $"{from}-{to}"));
-                    Assert.Equal(Bits(field, $"{from}-{max},{min}-{to}"), wrapped);
-                    Assert.NotEqual(0UL, Bits(field, Replacement(field, $"{from}-{to}/2")));
-                }
+        Assert.Equal(standard, CronSpec.Normalize(pattern));
+        Assert.Equal(standard, CronSpec.Normalize(standard));
+        Assert.Equal(
+            ScheduleBuilder.From(ScheduleBuilder.Cron(standard, "America/New_York"), "2026-10-31", 500),
+            ScheduleBuilder.From(ScheduleBuilder.Cron(pattern, "America/New_York"), "2026-10-31", 500));
+    }
 
-                var stepped = Bits(field, Replacement(field, $"{from}/3"));
-                Assert.NotEqual(0UL, stepped & Bits(field, $"{from}"));
-            }
-        }
+    [Fact]
+    public void A_new_pattern_must_fit_the_length_limit_once_normalized()
+    {
+        var spec = new CronSpec($"{string.Join(',', Enumerable.Repeat("5/9", 200))} * * * *");
+
+        Golden.Check(Assert.Throws<CalendarException>(spec.ValidateNew).Message, "1407|1000");
+    }
+
+    [Theory]
+    [InlineData("0 0 9 ? * 2", "'0 9 * * MON'|'0 9 * * TUE'", "2026-01-06T09:00")]
+    [InlineData("0 9 ? * 2-6", "'0 9 * * MON-FRI'|'0 9 * * TUE-SAT'", "2026-01-01T09:00")]
+    [InlineData("0 0 9 ? * 6#3 2026", "'0 0 9 * * FRI#3 2026'|'0 0 9 * * SAT#3 2026'", "2026-01-17T09:00")]
+    public void A_Quartz_weekday_is_rejected_if_new_and_keeps_its_day_if_not(string pattern, string forms, string first)
+    {
+        Golden.Check(Assert.Throws<CalendarException>(new CronSpec(pattern).ValidateNew).Message, forms);
+        Assert.Equal([first], ScheduleBuilder.From(ScheduleBuilder.Cron(pattern), "2026-01-01", 1));
     }
 
     [Theory]
@@ -181,28 +190,6 @@ public sealed class CronGrammarTests
         // Interval-like patterns fire in both passes of the repeated DST hour.
         Assert.Equal(12, ScheduleBuilder.Between(definition, "2026-11-01T00:00", "2026-11-01T02:00").Length);
     }
-
-    private static string Replacement(int field, string element)
-    {
-        var pattern = Pattern(field, element);
-        var message = Assert.Throws<CalendarException>(() => CronParser.Parse(pattern, default)).Message;
-        return Regex.Matches(message, @"[\d*]+([,/-]\d+)*")[^1].Value;
-    }
-
-    private static ulong Bits(int field, string element)
-    {
-        var masks = CronParser.Parse(Pattern(field, element), default);
-        return field switch
-        {
-            0 => masks.MinutesMask,
-            1 => masks.HoursMask,
-            3 => masks.MonthsMask,
-            _ => masks.WeekdaysMask,
-        };
-    }
-
-    private static string Pattern(int field, string element) =>
-        string.Join(' ', Enumerable.Range(0, 5).Select(index => index == field ? element : "*"));
 
     private static int MinuteOf(ScheduleDefinition definition) =>
         int.Parse(ScheduleBuilder.From(definition, "2026-01-01", 1)[0][14..16], null);

@@ -48,6 +48,30 @@ public sealed class CronosTests
         Assert.Equal(24_000, compared);
     }
 
+    [Theory]
+    [InlineData("{0} 0 1 1 *", 0, 59)]
+    [InlineData("0 {0} 1 1 *", 0, 23)]
+    [InlineData("0 0 {0} 1 *", 1, 31)]
+    [InlineData("0 0 1 {0} *", 1, 12)]
+    [InlineData("0 0 * 1 {0}", 0, 6)]
+    public void Cronos_reads_open_steps_and_ranges_that_wrap_alike(string format, int min, int max)
+    {
+        var elements =
+            from first in Enumerable.Range(min, max - min + 1)
+            from step in (int[])[1, 2, 3, 5]
+            from last in Enumerable.Range(min, first - min + 1)
+            where last < first || max != 6 || first == 0 || (7 - first) % step != 0
+            select last < first ? $"{first}-{last}/{step}" : $"{first}/{step}";
+        var from = new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+        foreach (var text in elements.Select(element => format.Replace("{0}", element, StringComparison.Ordinal)))
+        {
+            Assert.Equal(
+                CronExpression.Parse(text).GetOccurrences(from, from.AddYears(1))
+                    .Select(static time => ScheduleBuilder.Show(new DateTimeOffset(time).ToUnixTimeMilliseconds())),
+                ScheduleBuilder.Between(ScheduleBuilder.Cron(text), "2026-01-01", "2027-01-01"));
+        }
+    }
+
     private static string NewPattern(Random random)
     {
         string Values(int min, int max) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Sched.Calendar;
 using Sched.Tests.Wording;
 using Xunit;
@@ -27,6 +26,10 @@ public sealed class RRuleTests
     [InlineData("DTSTART:20250407;FREQ=YEARLY;BYYEARDAY=15,40;UNTIL=20260201", "UTC", "2026-01-15T00:00")]
     [InlineData(
         "dtstart:20260101t090000 rrule:Freq=Weekly;byday=mo;count=2", "UTC", "2026-01-05T09:00 2026-01-12T09:00")]
+    [InlineData(
+        "FREQ=YEARLY;BYMONTH=4,7;BYYEARDAY=1,100,200,365", "UTC", "2026-04-10T00:00 2026-07-19T00:00 2027-04-10T00:00")]
+    [InlineData(
+        "FREQ=YEARLY;BYMONTH=12;BYWEEKNO=1;BYDAY=MO", "UTC", "2029-12-31T00:00 2030-12-30T00:00 2031-12-29T00:00")]
     public void A_rule_fires(string rule, string zone, string fires) =>
         Assert.Equal(fires,
             string.Join(' ', ScheduleBuilder.From(ScheduleBuilder.Of(new RRuleSpec(rule), zone), "2026-01-01", 3)));
@@ -41,6 +44,39 @@ public sealed class RRuleTests
             ScheduleBuilder.From(definition with { DstGap = GapPolicy.NextValid }, "2026-03-08", 2));
         var overlapping = ScheduleBuilder.Of(new RRuleSpec("FREQ=DAILY;BYHOUR=1;BYMINUTE=30"), "America/New_York");
         Assert.Equal(["2026-11-01T05:30"], ScheduleBuilder.Between(overlapping, "2026-11-01", "2026-11-02"));
+    }
+
+    // On this day, New York skips from 02:00 to 03:00, so the run at 02:30 is shifted to 03:30.
+    [Theory]
+    [InlineData("023000", true)]
+    [InlineData("030000", false)]
+    [InlineData("032959", false)]
+    [InlineData("033000", true)]
+    public void A_shifted_time_does_not_fire_after_UNTIL(string until, bool fires)
+    {
+        var definition = ScheduleBuilder.Of(
+            new RRuleSpec($"DTSTART:20260307T023000;FREQ=DAILY;UNTIL=20260308T{until}"), "America/New_York");
+        string[] expected = ["2026-03-07T07:30", .. fires ? ["2026-03-08T07:30"] : (string[])[]];
+
+        Assert.Equal(expected, ScheduleBuilder.From(definition, "2026-03-01", 3));
+        Assert.Equal(expected, ScheduleBuilder.Between(definition, "2026-03-01", "2026-04-01"));
+        var compiled = new CompiledSchedule(definition, ZoneData.Embedded);
+        Assert.True(compiled.TryGetPrevious(1_800_000_000_000, out var last));
+        Assert.Equal(expected[^1], ScheduleBuilder.Show(last));
+    }
+
+    [Theory]
+    [InlineData("DTSTART:20260315;FREQ=YEARLY;BYMONTHDAY=15", "BYMONTH=3|every month", "2026-03-15 2027-03-15")]
+    [InlineData(
+        "DTSTART:20270101;FREQ=YEARLY;INTERVAL=2;BYWEEKNO=10;BYDAY=MO", "DTSTART:20261228|DTSTART:20270104",
+        "2028-03-06 2030-03-04")]
+    public void An_ambiguous_rule_is_rejected_if_new_and_keeps_its_days_if_not(string rule, string forms, string days)
+    {
+        var spec = new RRuleSpec(rule);
+
+        Golden.Check(Assert.Throws<CalendarException>(spec.ValidateNew).Message, forms);
+        Assert.Equal(
+            days.Split(' '), ScheduleBuilder.From(ScheduleBuilder.Of(spec), "2026-01-01", 2).Select(at => at[..10]));
     }
 
     [Theory]
@@ -110,27 +146,6 @@ public sealed class RRuleTests
     ];
 
     [Theory]
-    [InlineData("DTSTART:20270101T090000;FREQ=DAILY;COUNT=10000", 10_000)]
-    [InlineData("FREQ=DAILY", 256 + 65)]
-    public void A_rule_stores_all_its_times_if_it_has_a_count_and_otherwise_two_pages(string rule, long times) =>
-        Assert.Equal(times, new RRuleSpec(rule).EstimateStoredTimes());
-
-    // Each rule has a single occurrence. The first two are then searched for about 1,200 and 9,900 days.
-    [Theory]
-    [InlineData("DTSTART:20280229;FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;UNTIL=20310501", 4_000, 6_000)]
-    [InlineData("DTSTART:20280229;FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYDAY=TU;UNTIL=20550501", 39_000, 41_000)]
-    [InlineData("DTSTART:20280229;FREQ=DAILY;UNTIL=20280229", 1, 200)]
-    [InlineData("DTSTART:20280229;FREQ=DAILY;COUNT=1", 1, 200)]
-    public void The_search_after_the_last_occurrence_uses_steps(string rule, long minSteps, long maxSteps)
-    {
-        var budget = new StepBudget(1_000_000);
-
-        RRuleTimes.Parse(rule, budget);
-
-        Assert.InRange(1_000_000 - budget.RemainingSteps, minSteps, maxSteps);
-    }
-
-    [Theory]
     [InlineData("FREQ=YEARLY;BYMONTH=1")]
     [InlineData("FREQ=MONTHLY")]
     public void A_rule_finishes_its_first_period_if_the_next_is_after_the_year_9999(string rule)
@@ -139,54 +154,6 @@ public sealed class RRuleTests
             new RRuleSpec($"DTSTART:20260101;{rule};INTERVAL=100000;BYMONTHDAY=7,20"), "UTC");
 
         Assert.Equal(["2026-01-20T00:00"], ScheduleBuilder.From(definition, "2026-01-10", 2));
-    }
-
-    // In seconds, each of these intervals overflows 32 bits to a negative number.
-    [Theory]
-    [InlineData("DAILY", 49_710)]
-    [InlineData("WEEKLY", 7_101)]
-    [InlineData("MONTHLY", 1_603)]
-    [InlineData("YEARLY", 135)]
-    public void A_long_interval_does_not_add_steps_to_the_budget(string frequency, int interval)
-    {
-        var budget = new StepBudget(1_000_000);
-
-        RRuleTimes.Parse($"DTSTART:20280101;FREQ={frequency};INTERVAL={interval};BYHOUR={Numbers(24)}", budget)
-            .FindAtOrAfter(2_000_000_000);
-
-        Assert.InRange(1_000_000 - budget.RemainingSteps, 1, 20_000);
-    }
-
-    // Each rule never fires, and Ical.Net goes through the list in every period until 2199 to find that out.
-    [Theory]
-    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;BYYEARDAY=", "1", 60_000)]
-    [InlineData("FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=30;BYWEEKNO=", "1", 60_000)]
-    [InlineData("FREQ=MONTHLY;BYDAY=", "6MO", 600_000)]
-    [InlineData("FREQ=DAILY;BYMONTH=2;BYMONTHDAY=", "30", 1_000_000)]
-    [InlineData("FREQ=DAILY;BYHOUR=1;BYSETPOS=", "2", 1_000_000)]
-    public void Every_value_of_a_long_list_of_days_uses_steps(string rule, string value, long minSteps)
-    {
-        var budget = new StepBudget(2_000_000);
-
-        Assert.Throws<CalendarException>(
-            () => RRuleTimes.Parse(rule + string.Join(',', Enumerable.Repeat(value, 200)), budget));
-
-        Assert.InRange(2_000_000 - budget.RemainingSteps, minSteps, 2_000_000);
-    }
-
-    // A day has 240 different times. Only a later position makes Ical.Net expand them without finding an occurrence.
-    [Theory]
-    [InlineData("", false)]
-    [InlineData(";BYSETPOS=-240,241", false)]
-    [InlineData(";BYSETPOS=241", true)]
-    [InlineData(";BYSETPOS=-241;BYSECOND=0,00", true)]
-    public void Empty_periods_use_steps_for_their_times_only_if_BYSETPOS_can_reject_them(string parts, bool isCostly)
-    {
-        var rule = $"DTSTART:20280301;FREQ=DAILY;BYMONTH=2;BYMONTHDAY=29;BYHOUR={Numbers(24)};BYMINUTE={Numbers(10)}";
-
-        var error = Record.Exception(() => RRuleTimes.Parse(rule + parts, new StepBudget(20_000)));
-
-        Assert.Equal(isCostly ? CalendarError.BudgetExceeded : null, ((CalendarException?)error)?.Error);
     }
 
     [Fact]
@@ -201,6 +168,8 @@ public sealed class RRuleTests
 
     // The rules fire 144 times a day in their season. The leader searches like this for missed runs with jitter.
     [Theory]
+    [InlineData("BYMONTH=2;BYMONTHDAY=29;BYDAY=MO", -1)]
+    [InlineData("BYMONTH=2;BYMONTHDAY=29;BYDAY=MO", 1)]
     [InlineData("BYMONTH=5,6,7", -1)]
     [InlineData("BYMONTH=5,6,7", 1)]
     [InlineData("BYMONTH=1,2,3,4,5,6;UNTIL=20241231", -1)]
@@ -217,24 +186,7 @@ public sealed class RRuleTests
             rule.FindAtOrAfter(1_800_000_000 + (direction * i));
         }
 
-        Assert.InRange(1_000_000 - budget.RemainingSteps, 1, 100_000);
-    }
-
-    [Fact]
-    public void Repeated_backward_searches_in_daylight_saving_time_keep_their_page()
-    {
-        var budget = new StepBudget(8_000_000);
-        var rule = new RRuleSpec($"FREQ=YEARLY;BYWEEKNO=14;BYDAY=MO,TU,WE,TH,FR;BYHOUR={Numbers(24)}");
-        var schedule = new CompiledSchedule(ScheduleBuilder.Of(rule, "America/New_York"), ZoneData.Embedded, budget);
-        var now = ScheduleBuilder.Local(schedule, "2027-01-04");
-        schedule.TryGetPrevious(now, out _);
-        budget.Reset(100);
-
-        for (var i = 1; i <= 10; i++)
-        {
-            Assert.True(schedule.TryGetPrevious(now - (i * 2_000), out var previous));
-            Assert.Equal("2026-04-04T03:00", ScheduleBuilder.Show(previous));
-        }
+        Assert.InRange(1_000_000 - budget.RemainingSteps, 1, 20_000);
     }
 
     [Theory]
@@ -266,26 +218,13 @@ public sealed class RRuleTests
 
     [Theory]
     [MemberData(nameof(Hostile))]
-    public void Very_expensive_rules_stop_at_the_step_limit(string rule)
+    public void The_work_of_any_search_is_bounded(string rule)
     {
-        var watch = Stopwatch.StartNew();
-        var before = GC.GetTotalAllocatedBytes();
-        try
-        {
-            var occurrences = new CompiledSchedule(
-                ScheduleBuilder.Of(new RRuleSpec(rule), "America/New_York"), ZoneData.Embedded);
-            occurrences.TryGetNext(1_800_000_000_000, out _);
-            occurrences.TryGetPrevious(1_800_000_000_000, out _);
-            occurrences.TryGetNext(7_000_000_000_000, out _);
-        }
-        catch (CalendarException error)
-        {
-            Assert.NotEqual(CalendarError.Invalid, error.Error);
-        }
+        var budget = new StepBudget(long.MaxValue);
+        var error = Record.Exception(() => RRuleTimes.Parse(rule, budget).FindAtOrBefore(7_000_000_000));
 
-        TestContext.Current.TestOutputHelper!.WriteLine(
-            $"{watch.ElapsedMilliseconds} ms, {(GC.GetTotalAllocatedBytes() - before) >> 20} MB");
-        Assert.True(watch.Elapsed < TimeSpan.FromSeconds(10), $"{watch.Elapsed}");
+        Assert.True(error is null or CalendarException { Error: CalendarError.NeverFires });
+        Assert.InRange(long.MaxValue - budget.RemainingSteps, 1, 100_000);
     }
 
     [Fact]

@@ -46,12 +46,31 @@ public sealed class ScheduleCalendarTests
         var start = new DateTimeOffset(2027, 1, 1, 9, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
 
         var schedule = new ScheduleCalendar()
-            .ParseSchedule(new ScheduleSpec { Name = "default/s", Times = times }.ToByteArray(), isQuick: true);
+            .ParseSchedule(new ScheduleSpec { Name = "default/s", Times = times }.ToByteArray(), maxSteps: 1_000);
 
         Assert.Equal((true, start), (schedule.TryGetNext(0, out var first), first));
     }
 
-    // Each rule fires 480 times on a matching day. The leader stops a schedule if such a search exceeds its budget.
+    [Theory]
+    [InlineData("* * * * * *", "2027-03-13/2027-03-14")]
+    [InlineData("30 2 * * *", "2027-03-16")]
+    [InlineData("*/20 1 7 11 *", "2027-03-16")]
+    public void A_preview_has_the_times_that_the_leader_plans(string pattern, string excluded)
+    {
+        var times = new ScheduleTimes { Cron = { pattern }, Exclude = { excluded }, TimeZone = "America/New_York" };
+        var definition = new ScheduleSpec { Name = "default/s", Times = times }.ToByteArray();
+        var ms = new DateTimeOffset(2027, 3, 13, 6, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        var planned = new ScheduleCalendar().ParseSchedule(definition);
+
+        var (preview, _) = new ScheduleMapper(0, "default", Sched.Calendar.ZoneData.Embedded, ms)
+            .PreviewOccurrences(definition, null);
+
+        Assert.Equal(
+            Enumerable.Range(0, 10).Select(_ => planned.TryGetNext(ms, out ms) ? ms : 0).ToArray(),
+            preview.Select(static each => each.ScheduledFireTime.ToDateTimeOffset().ToUnixTimeMilliseconds()));
+    }
+
+    // Each rule fires 480 times on a matching day.
     [Theory]
     [InlineData("DTSTART:20270101;BYMONTH=1;BYMONTHDAY=1;BYDAY=FR", 1, "2027-01-01T23:19Z", "2038-01-01T00:00Z")]
     [InlineData("DTSTART:20270101;BYMONTH=1;BYMONTHDAY=1;BYDAY=FR;UNTIL=20320101", 3, "2027-01-01T23:19Z", null)]

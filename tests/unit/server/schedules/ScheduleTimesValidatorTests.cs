@@ -15,27 +15,26 @@ public sealed class ScheduleTimesValidatorTests
 {
     private const int MaxSchedules = 1_000;
 
-    private static readonly string Numbers = string.Join(',', Enumerable.Range(1, 200));
-
-    // Ical.Net needs a quarter of a second to find that this rule never fires.
-    private static readonly string Costly = $"FREQ=YEARLY;BYYEARDAY={Numbers};BYDAY=MO;BYSETPOS=200";
+    // It takes a search through all days to find that this rule never fires.
+    private const string Costly = "FREQ=DAILY;BYMONTH=2;BYMONTHDAY=30";
 
     private readonly ScheduleTimesValidator _check = new("default", ZoneData.Embedded, minIntervalMs: 1_000, _ => null);
 
     [Fact]
-    public void A_rule_is_stored_in_upper_case()
+    public void Rules_are_stored_in_the_syntax_that_every_release_reads()
     {
         var schedule = new ScheduleSpec
         {
             Name = "a",
-            Times = new() { Rrule = { "freq=weekly;byday=mo" } },
+            Times = new() { Rrule = { "freq=weekly;byday=mo" }, Cron = { "5/15 22-2 * * *" } },
             Job = new() { Type = "t" },
         };
 
         Assert.Null(new ScheduleRequestConverter(0, "default", ZoneData.Embedded, AnyCaller.Anna)
             .ValidateAndConvert(new PutSchedule { Schedule = schedule }, "schedules", out var stored));
 
-        Assert.Equal(["FREQ=WEEKLY;BYDAY=MO"], ScheduleSpec.Parser.ParseFrom(stored.Definition.Span).Times.Rrule);
+        var times = ScheduleSpec.Parser.ParseFrom(stored.Definition.Span).Times;
+        Assert.Equal(["FREQ=WEEKLY;BYDAY=MO", "5-59/15 22-23,0-2 * * *"], [.. times.Rrule, .. times.Cron]);
     }
 
     [Fact]
@@ -44,7 +43,7 @@ public sealed class ScheduleTimesValidatorTests
         var faults = Enumerable.Range(0, 100).Select(i => ErrorOf(i, Costly)).ToArray();
         var first = Array.FindIndex(faults, static error => error!.Reason == ErrorReason.InvalidField);
 
-        Assert.InRange(first, 1, 20);
+        Assert.InRange(first, 1, 30);
         MessageAssert.Mentions(faults[first]!.Message, $"{ScheduleTimesValidator.MaxCalendarSteps}");
         Assert.All(faults[..first], static error => Assert.Equal(ErrorReason.NeverFires, error!.Reason));
         Assert.All(faults[(first + 1)..], error => MessageAssert.Mentions(error!.Message, $"times[{first}]"));
