@@ -47,6 +47,12 @@ public sealed record ScheduleDefinition
 
     /// <summary>The schedule fires only before this time. Unix milliseconds.</summary>
     public long? EndMs { get; init; }
+
+    /// <summary>
+    /// Whether the cluster has accepted the definition. An RRULE that never fires is then no error, because an earlier
+    /// release may have found times for it, and the other rules must keep firing.
+    /// </summary>
+    public bool IsStored { get; init; }
 }
 
 /// <summary>One rule of a schedule.</summary>

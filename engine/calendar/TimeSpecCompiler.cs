@@ -48,7 +48,8 @@ internal static class TimeSpecCompiler
             FixedDelaySpec delay => new FixedDelayTimes(delay.ParseMs(), zone),
             ManualSpec => CreateZonedTimes(new ListedTimes([]), definition, zone),
             DaysSpec days => CreateZonedTimes(Compile(days), definition, zone),
-            RRuleSpec rule => CreateZonedTimes(RRuleTimes.Parse(rule.Text, budget), definition, zone, GapPolicy.Shift),
+            RRuleSpec rule => CreateZonedTimes(
+                RRuleTimes.Parse(rule.Text, budget, definition.IsStored), definition, zone, GapPolicy.Shift),
             AtSpec at => CompileAtSpec(at.Text, definition, zone),
             _ => throw new CalendarException(CalendarError.Invalid, "", 0, "Unknown rule type."),
         };

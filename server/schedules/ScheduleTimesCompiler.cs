@@ -18,10 +18,10 @@ internal static class ScheduleTimesCompiler
     /// <summary>Reads a stored definition. If the data lacks its time zone, the embedded data is used.</summary>
     public static CompiledSchedule Compile(
         ScheduleSpec stored, ZoneData zones, StepBudget budget, BusinessCalendar? calendar = null) =>
-        Compile(
-            stored.Times, stored.Name,
+        new(
+            ToDefinition(stored.Times, stored.Name) with { Calendar = calendar, IsStored = true },
             stored.Times.TimeZone.Length == 0 || zones.HasZone(stored.Times.TimeZone) ? zones : ZoneData.Embedded,
-            budget, calendar);
+            budget);
 
     /// <param name="qualifiedName">The result of <see cref="GetQualifiedName"/>.</param>
     public static CompiledSchedule Compile(

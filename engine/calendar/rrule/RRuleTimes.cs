@@ -35,11 +35,14 @@ internal sealed class RRuleTimes : LocalTimes
     public override long UntilLocal { get; }
 
     /// <summary>Reads a rule.</summary>
+    /// <param name="text">The rule.</param>
+    /// <param name="budget">Limits this call and all searches.</param>
+    /// <param name="isStored">See <see cref="ScheduleDefinition.IsStored"/>.</param>
     /// <exception cref="CalendarException">The rule is not valid, or never fires.</exception>
-    public static RRuleTimes Parse(string text, StepBudget? budget = null)
+    public static RRuleTimes Parse(string text, StepBudget? budget = null, bool isStored = false)
     {
         var rule = new RRuleTimes(ParsedRRule.Parse(text), budget);
-        return rule.FindAtOrAfter(0) != NoNextMatch
+        return isStored || rule.FindAtOrAfter(0) != NoNextMatch
             ? rule
             : throw new CalendarException(
                 CalendarError.NeverFires, "RRULE", 0, $"'{text}' never fires from 1970 to 2199. Correct the rule.");

@@ -21,11 +21,11 @@ public sealed class StoredScheduleTests : IDisposable
     [Fact]
     public void A_schedule_that_cannot_be_planned_raises_an_alert_and_does_not_complete()
     {
-        Put("FREQ=YEARLY;BYMONTH=3;BYYEARDAY=1");
+        Put("FREQ=SOMETIMES");
         _cluster.Leader.Rest(TimeSpan.FromMinutes(1));
 
         Assert.Equal(["SCHEDULE_UNPLANNED s"], _cluster.Open);
-        Assert.Contains("never fires", _cluster.Opened[0].Cause, StringComparison.Ordinal);
+        Assert.Contains("SOMETIMES", _cluster.Opened[0].Cause, StringComparison.Ordinal);
         Assert.False(Schedule.IsExhausted);
 
         _cluster.ChangeLeader();

@@ -70,6 +70,17 @@ public sealed class ScheduleCalendarTests
             preview.Select(static each => each.ScheduledFireTime.ToDateTimeOffset().ToUnixTimeMilliseconds()));
     }
 
+    [Fact]
+    public void A_stored_rule_that_never_fires_does_not_stop_the_other_rules()
+    {
+        var times = new ScheduleTimes { Rrule = { "FREQ=YEARLY;BYMONTH=3;BYYEARDAY=1", "FREQ=DAILY" } };
+
+        var schedule = new ScheduleCalendar()
+            .ParseSchedule(new ScheduleSpec { Name = "default/s", Times = times }.ToByteArray());
+
+        Assert.Equal((true, TimeSpan.MillisecondsPerDay), (schedule.TryGetNext(0, out var first), first));
+    }
+
     // Each rule fires 480 times on a matching day.
     [Theory]
     [InlineData("DTSTART:20270101;BYMONTH=1;BYMONTHDAY=1;BYDAY=FR", 1, "2027-01-01T23:19Z", "2038-01-01T00:00Z")]
