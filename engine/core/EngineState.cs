@@ -34,7 +34,7 @@ internal sealed class EngineState : IDisposable
         AppBuilds = new AppBuildTable(Context, Queues);
         ScheduleChanges = new ScheduleChangeLog(Context, Records, Runs, Queues, History);
         Schedules = new ScheduleTable(Context, Records, ChunkPool, Runs, Queues, History, ScheduleChanges);
-        ScheduleRuns = new ScheduleRuns(Context, Runs, Batches, Schedules);
+        ScheduleRuns = new ScheduleRuns(Context, Runs, Batches, Schedules, SavedStates);
         ClockRewinder = new ClockRewinder(Context, ChunkPool, Runs, Queues, ReadyRuns, Schedules);
         AuditLog = new AuditLog(
             Context, Runs, new AuditSettings(Context, Queues, TimeZones, BulkOperations, KeySettings));

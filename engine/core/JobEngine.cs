@@ -86,8 +86,7 @@ public sealed partial class JobEngine : IDisposable
         Families = new FamilyQueries(entry, runs, savedStates, families, lookup);
         Capacity = new CapacityQueries(claims, precedence, _admission);
         Sessions = new SessionQueries(entry, queues, ready, leases);
-        Schedules = new ScheduleQueries(
-            entry, queues, schedules, scheduleRuns, changeLog, state.AppBuilds, ScheduleHandler);
+        Schedules = new ScheduleQueries(state, ScheduleHandler);
         SchedulePlanning = new PlanningQueries(schedules, state.TimeZones);
         Calendars = new CalendarQueries(schedules.Calendars, CalendarHandler);
         Batches = new BatchQueries(batches);

@@ -331,6 +331,11 @@ public readonly record struct ScheduleTraits(
 public readonly record struct OverdueSchedule(
     long Revision, uint NamespaceNumber, uint QueueNumber, long SuccessExpectedSinceMs);
 
+/// <summary>A schedule that skips occurrences because one of its runs waits.</summary>
+/// <param name="Revision">Sequence number of the record that holds the schedule's name.</param>
+/// <param name="NamespaceNumber">The namespace.</param>
+public readonly record struct BlockedSchedule(long Revision, uint NamespaceNumber);
+
 /// <summary>When a schedule last succeeded.</summary>
 /// <param name="ScheduleRevision">Sequence number of the record that holds the schedule's name.</param>
 /// <param name="NamespaceNumber">The namespace.</param>

@@ -98,7 +98,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             "released jobs", [JobsReleased],
             () => CheckReleasedOrSnoozedAsync(JobsReleased, node.ReleasedJobs.ReleasedJobSeqs));
         RunCheck("rate limits", RateLimitPersists, CheckPersistentRateLimits);
-        await RunCheckAsync("late schedules", [ScheduleLate, QueuePaused], CheckLateSchedulesAsync);
+        await RunCheckAsync("late schedules", [ScheduleLate, ScheduleBlocked, QueuePaused], CheckLateSchedulesAsync);
         await RunCheckAsync("unplanned schedules", [ScheduleUnplanned], CheckUnplannedSchedulesAsync);
         await RunCheckAsync(
             "floods", [QueueFlooded], async () => _detectedAlerts.AddRange(await _floodDetector.DetectFloodsAsync()));
@@ -499,10 +499,11 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     private async Task CheckLateSchedulesAsync()
     {
         var (countByNamespace, late) = (new Dictionary<uint, int>(), new List<OverdueSchedule>());
+        var blocked = new List<BlockedSchedule>();
         for (int from = 0, next = -1; next != 0; from = next)
         {
             late.Clear();
-            next = node.Host.Read(engine => engine.Schedules.ListLate(from, RowsScannedPerLock, late));
+            next = node.Host.Read(engine => engine.Schedules.ListLate(from, RowsScannedPerLock, late, blocked));
             AddPausedQueueAlerts(late);
             OverdueSchedule[] shown =
                 [.. late.Where(schedule => !_queuesWithAlert.Contains(schedule.QueueNumber) && IsShown(schedule))];
@@ -523,6 +524,9 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         {
             _unlistedAlertCounts[new AlertKey(GetNamespaceName(ns), ScheduleLate, "")] = count - MaxAlertsPerKind;
         }
+
+        await AddScheduleAlertsAsync(ScheduleBlocked, blocked.Select(static each =>
+            (each.NamespaceNumber, each.Revision, "Its oldest unfinished run is waiting for other jobs.")));
 
         // List only a limited number of schedules per namespace and just count the rest, because each name costs a
         // store read.

@@ -99,7 +99,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 "These jobs are offered again every minute.",
                 ShellCommand.Of(ns, "worker list", ("--queue", alert.Cause))),
             PoisonJob or JobsReleased or JobsSnoozedTooLong => FormatReturnedJobs(alert, ns, subject),
-            ScheduleLate or ScheduleUnplanned => FormatScheduleAlert(alert, ns, subject),
+            ScheduleLate or ScheduleBlocked or ScheduleUnplanned => FormatScheduleAlert(alert, ns, subject),
             CalendarExpiring => (
                 $"Calendar '{subject}' has no date {AlertEvaluator.CalendarExpiryWarningDays} or more "
                     + "days ahead. Add holidays.",
@@ -138,6 +138,10 @@ internal sealed class AlertFormatter(RelativeTimes times)
     private (string Text, string Unaffected, string Command) FormatScheduleAlert(Alert alert, string ns, string name) =>
         alert.Key.Kind switch
         {
+            ScheduleBlocked => (
+                $"Schedule '{name}' is skipping its runs. {alert.Cause}",
+                "The next run starts once that run has finished. Skipped runs are not repeated.",
+                ShellCommand.For(name, ns, "schedule runs")),
             ScheduleUnplanned => (
                 $"The next runs of schedule '{name}' cannot be computed. {alert.Cause}",
                 "Runs that are already planned still start, and other schedules are not affected.",

@@ -18,7 +18,8 @@ internal static class LabelledAlerts
     private const int MaxSchedulesReadPerNamespace = Limits.DefaultScheduleQuota;
     private const long MaxBytesReadPerNamespace = 256 << 20;
 
-    private static readonly string[] ScheduleKinds = [AlertKinds.ScheduleLate, AlertKinds.ScheduleUnplanned];
+    private static readonly string[] ScheduleKinds =
+        [AlertKinds.ScheduleLate, AlertKinds.ScheduleBlocked, AlertKinds.ScheduleUnplanned];
 
     /// <summary>Returns pairs of channel name and matching alert.</summary>
     /// <param name="node">The node. It reads only the schedules of namespaces with a notification to send.</param>

@@ -103,12 +103,23 @@ internal static class AlertKinds
 
     /// <summary>
     /// A schedule has had no successful run within its <c>late_after</c>. The default deadline is the next occurrence,
-    /// but at least 5 minutes and at most 4 hours after the missed occurrence.
+    /// but at least 5 minutes and at most 4 hours after the missed occurrence. After a dead run, the default applies if
+    /// it is earlier.
     /// </summary>
     /// <remarks>
     /// The message reports whether the run failed, is still running or is waiting. Check the recent runs.
     /// </remarks>
     public const string ScheduleLate = "SCHEDULE_LATE";
+
+    /// <summary>
+    /// A schedule skips its occurrences, because an earlier run is waiting for other jobs or for delayed children, as
+    /// for an approval.
+    /// </summary>
+    /// <remarks>
+    /// End the wait, or cancel the oldest unfinished run. To let runs wait side by side, raise the schedule's
+    /// <c>max_concurrency</c>.
+    /// </remarks>
+    public const string ScheduleBlocked = "SCHEDULE_BLOCKED";
 
     /// <summary>The leader cannot compute a schedule's next runs. It tries again every ten seconds.</summary>
     /// <remarks>
@@ -206,6 +217,7 @@ internal static class AlertKinds
         new(JobsReleased, AlertSeverity.Warning, AlertSubject.JobType),
         new(JobsSnoozedTooLong, AlertSeverity.Info, AlertSubject.JobType),
         new(ScheduleLate, AlertSeverity.Warning, AlertSubject.Schedule),
+        new(ScheduleBlocked, AlertSeverity.Warning, AlertSubject.Schedule),
         new(ScheduleUnplanned, AlertSeverity.Warning, AlertSubject.Schedule),
         new(CalendarExpiring, AlertSeverity.Warning, AlertSubject.Calendar),
         new(BatchOpen, AlertSeverity.Info, AlertSubject.Batch),

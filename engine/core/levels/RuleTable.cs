@@ -91,6 +91,9 @@ public static class RuleTable
         /// <summary>No limit on the number of finished jobs evicts a job that can be requeued.</summary>
         public bool KeepsDeadJobs => rules >= Rules.Rc3;
 
+        /// <summary>A schedule run loses its retries only if it has saved nothing and blocks the next run.</summary>
+        public bool DropsOnlyBlockingRetries => rules >= Rules.Rc3;
+
         /// <summary>No quota rejects the requeue of a dead job, because that job was accepted before.</summary>
         public bool RequeuesBeyondQuotas => rules >= Rules.Rc3;
 

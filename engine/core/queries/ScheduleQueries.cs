@@ -3,8 +3,6 @@ namespace Sched.Engine;
 /// <summary>Queries schedules, their changes and their recent runs.</summary>
 public sealed class ScheduleQueries
 {
-    private const long LateGraceRunTimeFactor = 3;
-
     private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
     private readonly ScheduleTable _schedules;
@@ -12,12 +10,14 @@ public sealed class ScheduleQueries
     private readonly ScheduleChangeLog _changeLog;
     private readonly AppBuildTable _appBuilds;
     private readonly ScheduleHandler _handler;
+    private readonly ScheduleLateness _lateness;
 
-    internal ScheduleQueries(
-        ApplyContext entry, QueueTable queues, ScheduleTable schedules, ScheduleRuns runs, ScheduleChangeLog changeLog,
-        AppBuildTable builds, ScheduleHandler handler) =>
-        (_applyContext, _queues, _schedules, _scheduleRuns, _changeLog, _appBuilds, _handler) =
-            (entry, queues, schedules, runs, changeLog, builds, handler);
+    internal ScheduleQueries(EngineState state, ScheduleHandler handler)
+    {
+        (_applyContext, _queues, _schedules) = (state.Context, state.Queues, state.Schedules);
+        (_scheduleRuns, _changeLog, _appBuilds) = (state.ScheduleRuns, state.ScheduleChanges, state.AppBuilds);
+        (_handler, _lateness) = (handler, new ScheduleLateness(state));
+    }
 
     public ScheduleView? Find(uint ns, ReadOnlySpan<byte> name) =>
         _schedules.TryGetSlotByName(ns, name, out var slot) ? CreateView(slot) : null;
@@ -58,7 +58,7 @@ public sealed class ScheduleQueries
 
             ref readonly var row = ref _schedules.PeekRow(slot);
             if (row.NamespaceId == (ns ?? row.NamespaceId)
-                && (!filter.HasFlag(ScheduleFilter.Late) || GetLateSinceMs(in row) is not null)
+                && (!filter.HasFlag(ScheduleFilter.Late) || _lateness.GetLateSinceMs(in row) is not null)
                 && (!filter.HasFlag(ScheduleFilter.Failed)
                     || HasLastRunFailed(in _schedules.History.GetHistory(in row))))
             {
@@ -105,7 +105,7 @@ public sealed class ScheduleQueries
                 var (worst, longestRunMs) = history.DailyStats.Extremes;
                 var traits = new ScheduleTraits(
                     row.Terms.OriginalQueueId, row.IsBackfill, row.IsPaused, HasLastRunFailed(in history),
-                    IsLate: GetLateSinceMs(in row) is not null, worst);
+                    IsLate: _lateness.GetLateSinceMs(in row) is not null, worst);
                 into.Add(new ScheduleSummary(row.ScheduleId, traits, longestRunMs));
             }
         }
@@ -120,18 +120,24 @@ public sealed class ScheduleQueries
     /// <param name="fromSlot">The position to start at.</param>
     /// <param name="maxScanned">How many slots to scan.</param>
     /// <param name="into">Receives the schedules.</param>
+    /// <param name="blocked">Receives the schedules that skip occurrences because a run waits.</param>
     /// <returns>The position to continue from; 0 at the end.</returns>
-    public int ListLate(int fromSlot, int maxScanned, List<OverdueSchedule> into)
+    public int ListLate(int fromSlot, int maxScanned, List<OverdueSchedule> into, List<BlockedSchedule>? blocked = null)
     {
         var end = (int)Math.Min(_schedules.SlotCount, (long)fromSlot + maxScanned);
         foreach (var slot in _schedules.ListUsedSlots(fromSlot, end))
         {
             ref readonly var row = ref _schedules.PeekRow(slot);
-            if (GetLateSinceMs(in row) is not null)
+            if (_lateness.GetLateSinceMs(in row) is not null)
             {
                 into.Add(new OverdueSchedule(
                     row.Revision, row.NamespaceId, row.Terms.OriginalQueueId,
                     _schedules.History.GetHistory(in row).AwaitingSuccessSinceMs));
+            }
+
+            if (blocked is not null && _lateness.IsBlocked(in row))
+            {
+                blocked.Add(new BlockedSchedule(row.Revision, row.NamespaceId));
             }
         }
 
@@ -156,7 +162,7 @@ public sealed class ScheduleQueries
                 into.Add(new LastSuccess(
                     row.Revision, row.NamespaceId,
                     _schedules.History.GetHistory(in row).LastSucceededMs,
-                    IsScheduleLate: GetLateSinceMs(in row) is not null));
+                    IsScheduleLate: _lateness.GetLateSinceMs(in row) is not null));
             }
         }
 
@@ -223,55 +229,6 @@ public sealed class ScheduleQueries
     private static bool HasLastRunFailed(in OccurrenceHistory history) =>
         history.LastFailedMs > history.LastSucceededMs;
 
-    private long? GetLateSinceMs(in ScheduleRow row)
-    {
-        ref readonly var history = ref _schedules.History.GetHistory(in row);
-        if (history.AwaitingSuccessSinceMs == 0)
-        {
-            return null;
-        }
-
-        var afterMs = row.LateAfterSeconds > 0
-            ? row.LateAfterSeconds * 1_000L
-            : GetDefaultLateAfterMs(in row, in history);
-        var sinceMs = history.AwaitingSuccessSinceMs + afterMs;
-        if (sinceMs <= _applyContext.ClockMs && row.LateAfterSeconds == 0)
-        {
-            sinceMs = Math.Max(sinceMs, GetRunningGraceUntilMs(in row, in history));
-        }
-
-        return sinceMs <= _applyContext.ClockMs ? sinceMs : null;
-    }
-
-    /// <summary>
-    /// The time until which a running job keeps its schedule from being reported as late: its start time plus three
-    /// times its usual duration. Returns 0 if no job is running.
-    /// </summary>
-    private long GetRunningGraceUntilMs(in ScheduleRow row, in OccurrenceHistory history) =>
-        _scheduleRuns.GetOldestRunStartMs(in row) is > 0 and var sinceMs
-            ? sinceMs + (LateGraceRunTimeFactor * history.MedianRunMs)
-            : 0;
-
-    /// <summary>
-    /// The default time after an occurrence at which a schedule without a successful run counts as late. It is the
-    /// interval to the next occurrence, or five minutes if the schedule has no live or waiting run that could still
-    /// succeed.
-    /// </summary>
-    private static long GetDefaultLateAfterMs(in ScheduleRow row, in OccurrenceHistory history)
-    {
-        if (row.IsBackfill)
-        {
-            return Limits.MaxDueMs;
-        }
-
-        var nextMs = history.NextAwaitedFireTimeMs == 0
-            ? Limits.MaxLateScheduleGraceMs
-            : history.NextAwaitedFireTimeMs - history.AwaitingSuccessSinceMs;
-        return Math.Clamp(
-            row.LiveRunCount + row.WaitingOccurrenceCount == 0 ? 0 : nextMs, Limits.MinLateScheduleGraceMs,
-            Limits.MaxLateScheduleGraceMs);
-    }
-
     private ScheduleView CreateView(int slot)
     {
         ref readonly var row = ref _schedules.PeekRow(slot);
@@ -309,7 +266,7 @@ public sealed class ScheduleQueries
             HasFixedDelay = row.HasFixedDelay,
             Calendar = _schedules.Calendars.FindForSchedule(in row),
             MovesOccurrences = row.CalendarMovesRuns,
-            LateSinceMs = GetLateSinceMs(in row),
+            LateSinceMs = _lateness.GetLateSinceMs(in row),
             TypicalRunMs = history.MedianRunMs,
             RecentRuns = row.HistorySlot < 0 ? [] : _schedules.History.ListRecentOccurrences(in row),
             CountsByOutcome = row.HistorySlot < 0 ? [] : [0, .. history.CountsByOutcome],

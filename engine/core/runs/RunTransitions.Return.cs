@@ -20,10 +20,16 @@ internal sealed partial class RunTransitions
             : RunBackoff.ComputeDelayMs(entry.HashKey, row.Seq, row.AttemptCount, policy);
         if (row.AttemptCount >= policy.EffectiveMaxAttempts
             || savedStates.Find(row.Seq)?.EarlierFailureCount + row.AttemptCount >= Limits.MaxFailuresPerJob
-            || ExceedsMaxAge(in row, policy, waitMs)
-            || IsNextOccurrenceBeforeRetry(row.Seq, policy, waitMs))
+            || ExceedsMaxAge(in row, policy, waitMs))
         {
             FinishRun(slot, RunState.Dead, detail, outcome, runMs: runMs);
+            return;
+        }
+
+        if (IsNextOccurrenceBeforeRetry(row.Seq, policy, waitMs))
+        {
+            var error = entry.Rules.DropsOnlyBlockingRetries ? DroppedRetry.AddReason(detail.Span) : detail;
+            FinishRun(slot, RunState.Dead, error, outcome, runMs: runMs);
             return;
         }
 

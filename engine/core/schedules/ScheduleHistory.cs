@@ -19,6 +19,11 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryRecordCache reads
     public ref readonly OccurrenceHistory GetHistory(in ScheduleRow row) =>
         ref row.HistorySlot < 0 ? ref EmptyHistory[0] : ref _histories.GetReadOnly(row.HistorySlot);
 
+    /// <summary>The outcome of the newest occurrence that has one.</summary>
+    public ScheduleOutcome GetLastOutcome(in ScheduleRow row) => GetHistory(in row).WrittenRowCount is > 0 and var count
+        ? GetHistory(in row).RecentOccurrences[GetRingIndex(count - 1)].Outcome
+        : ScheduleOutcome.None;
+
     /// <summary>Lists the recent occurrences, newest first.</summary>
     public List<OccurrenceEntry> ListRecentOccurrences(in ScheduleRow row)
     {

@@ -72,7 +72,7 @@ internal struct ScheduleRow : IRow, IKeyedRow
 
     /// <summary>
     /// The schedule is late if no run has succeeded this long after an occurrence; 0 uses the default in
-    /// <see cref="ScheduleQueries.GetDefaultLateAfterMs"/>.
+    /// <see cref="ScheduleLateness.GetDefaultLateAfterMs"/>.
     /// </summary>
     public int LateAfterSeconds;
 

@@ -1,7 +1,8 @@
 namespace Sched.Engine;
 
 /// <summary>Tracks the live runs of each schedule, and reports their outcomes to the schedule.</summary>
-internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable batches, ScheduleTable schedules)
+internal sealed class ScheduleRuns(
+    ApplyContext entry, RunTable runs, BatchTable batches, ScheduleTable schedules, SavedStateTable savedStates)
 {
     // Each schedule's live runs except the oldest. The oldest is stored in the schedule's row, so the common case of a
     // single run needs no entry here.
@@ -263,7 +264,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         _ => 0,
     };
 
-    /// <summary>Whether a retry of a run would start no earlier than the schedule's next run is due.</summary>
+    /// <summary>Whether a run gives up a retry that would keep the schedule's next run from starting.</summary>
     /// <param name="run">The run.</param>
     /// <param name="failedMs">When its attempt failed.</param>
     /// <param name="waitMs">How long it would wait for the retry.</param>
@@ -276,6 +277,13 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         }
 
         ref readonly var row = ref schedules.PeekRow(slot);
+        var blocksNextRun = row.HasFixedDelay || (!row.CanStartRun
+            && row.OverlapPolicy is not (ScheduleOverlap.CancelOther or ScheduleOverlap.TerminateOther));
+        if (entry.Rules.DropsOnlyBlockingRetries && (!blocksNextRun || savedStates.HasStateOrGroups(run)))
+        {
+            return false;
+        }
+
         return row.HasFixedDelay
             ? waitMs >= row.FixedDelayMs
             : row is { OverlapPolicy: not ScheduleOverlap.AllowAll, IsBackfill: false, ArmedCount: > 0 }

@@ -82,7 +82,8 @@ internal sealed class ReturnTransitions(ModelState state)
         }
         else
         {
-            state.Finish(run, RunState.Dead, end, error, runMs: runMs);
+            var isExplained = state.FeatureLevel >= 3 && run.HasAttemptsLeft && !IsTooOld(run, waitMs);
+            state.Finish(run, RunState.Dead, end, isExplained ? ExplainDroppedRetry(error) : error, runMs: runMs);
         }
     }
 
@@ -216,7 +217,16 @@ internal sealed class ReturnTransitions(ModelState state)
         && run.Policy.Delays.IsEmpty
         && !run.HasLeftSchedule
         && run.Owner is { IsGone: false } schedule
-        && state.ClockMs + waitMs >= schedule.NextRunMs(state.ClockMs);
+        && state.ClockMs + waitMs >= schedule.NextRunMs(state.ClockMs)
+        && (state.FeatureLevel < 3 || (!run.HasStateOrGroups && schedule.MakesNextRunWait));
+
+    // The errors of generated commands are short, so none is cut.
+    private static byte[] ExplainDroppedRetry(ReadOnlyMemory<byte> error) =>
+    [
+        .. error.Span, .. error.IsEmpty ? [] : "\n"u8,
+        .. "Not retried, because the retry would have kept the schedule's next run from starting. "u8,
+        .. "To always retry, set the job's attempts or backoff."u8,
+    ];
 
     private bool IsTooOld(ModelRun run, long waitMs) =>
         run.Policy.MaxAgeMs > 0 && state.ClockMs + waitMs > run.FirstDueMs + run.Policy.MaxAgeMs

@@ -100,9 +100,17 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
 
     public bool HasCapacity => Running.Count < ConcurrentMax;
 
-    public long? LateSinceMs(long nowMs)
+    /// <summary>Whether the next run cannot start while all of the present runs are unfinished.</summary>
+    public bool MakesNextRunWait => HasFixedDelay
+        || (!HasCapacity && Spec.Rules.Overlap is not (ScheduleOverlap.CancelOther or ScheduleOverlap.TerminateOther));
+
+    public bool IsBlocked(long nowMs) => !IsPaused && !HasCapacity
+        && History is [.., { Outcome: ScheduleOutcome.SkippedOverlap or ScheduleOutcome.DroppedBuffer }]
+        && WaitsWithDeadline(Running.Values[0], nowMs);
+
+    public long? LateSinceMs(long nowMs, long steadyMs)
     {
-        if (ExpectedSinceMs is null || (Spec.Rules.LateAfterMs == 0 && IsBackfill))
+        if (ExpectedSinceMs is null)
         {
             return null;
         }
@@ -113,22 +121,31 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
             : NextExpectedMs == 0 ? 240
             : Math.Clamp((NextExpectedMs - awaitedMs) / 60_000.0, 5, 240);
 
-        // A custom lateness threshold is rounded up to whole seconds.
-        var sinceMs = awaitedMs + (Spec.Rules.LateAfterMs == 0
-            ? (long)Math.Round(minutes * 60_000)
-            : (long)Math.Ceiling(Spec.Rules.LateAfterMs / 1_000.0) * 1_000);
+        // The clock starts again when the oldest run's wait ends, unless a run has died.
+        var (run, hasDeadRun) = (Running.Values.FirstOrDefault(), FailedMs > SucceededMs && FailedMs >= awaitedMs);
+        var fromMs = hasDeadRun || run is not { IsLive: true, HasStateOrGroups: true } ? awaitedMs
+            : WaitsWithDeadline(run, nowMs) ? Math.Max(awaitedMs, nowMs)
+            : ((long[])[awaitedMs, run.FirstDueMs, nowMs - steadyMs + run.Suspension?.EndedMs ?? 0]).Max();
 
         // While a run is in progress, the schedule is not late until that run has taken three times its usual duration.
-        var run = Running.Values.FirstOrDefault();
         var workedSinceMs = run is null ? 0
             : run.State == RunState.Leased ? run.LeasedMs
             : run.IsLive ? 0
             : run.Batch!.RunStartedMs;
-        var timeoutUntilMs = Spec.Rules.LateAfterMs == 0 && workedSinceMs > 0
-            ? workedSinceMs + (3L * TypicalRunMs)
-            : 0;
-        return sinceMs > nowMs || timeoutUntilMs > nowMs ? null : Math.Max(sinceMs, timeoutUntilMs);
+        var byDefaultMs = IsBackfill ? long.MaxValue : Math.Max(
+            fromMs + (long)Math.Round(minutes * 60_000), workedSinceMs > 0 ? workedSinceMs + (3L * TypicalRunMs) : 0);
+
+        // A custom lateness threshold is rounded up to whole seconds.
+        var customMs = fromMs + ((long)Math.Ceiling(Spec.Rules.LateAfterMs / 1_000.0) * 1_000);
+        var sinceMs = Spec.Rules.LateAfterMs == 0 ? byDefaultMs
+            : hasDeadRun ? Math.Min(byDefaultMs, customMs)
+            : customMs;
+        return sinceMs > nowMs ? null : sinceMs;
     }
+
+    private static bool WaitsWithDeadline(ModelRun run, long nowMs) => run.Suspension is { HasEnded: false }
+        || (run.Saved?.AwaitedGroup?.Children.FindAll(static child => child.IsLive) is { Count: > 0 } children
+            && children.TrueForAll(child => child.DueMs > child.SubmittedMs && child.DueMs > nowMs));
 
     /// <summary>
     /// Records that an occurrence has fired, for lateness tracking. Lateness is measured from the first occurrence

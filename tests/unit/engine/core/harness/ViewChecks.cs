@@ -79,11 +79,16 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
     private void CheckScheduleLists()
     {
         var (late, successes) = (new List<OverdueSchedule>(), new List<LastSuccess>());
-        engine.Schedules.ListLate(0, int.MaxValue, late);
+        var blocked = new List<BlockedSchedule>();
+        engine.Schedules.ListLate(0, int.MaxValue, late, blocked);
+        Require(
+            blocked.Count == state.Schedules.Values.Count(schedule => schedule.IsBlocked(state.ClockMs)),
+            $"The engine lists {blocked.Count} blocked schedules.");
         engine.Schedules.ListLastSuccesses(0, int.MaxValue, successes);
         var count = state.Schedules.Values.Count(static schedule => !schedule.IsBackfill);
         Require(successes.Count == count, $"The engine lists {successes.Count} schedules, and there are {count}.");
-        count = state.Schedules.Values.Count(schedule => schedule.LateSinceMs(state.ClockMs) is not null);
+        count = state.Schedules.Values.Count(
+            schedule => schedule.LateSinceMs(state.ClockMs, state.SteadyMs) is not null);
         Require(late.Count == count, $"The engine lists {late.Count} late schedules, and there are {count}.");
         var views = new List<ScheduleView>();
         engine.Schedules.List(ns: null, ScheduleFilter.All, 0, int.MaxValue, views);
@@ -208,7 +213,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && (view.LastSucceededAtMs, view.LastFailedAtMs) == (schedule.SucceededMs, schedule.FailedMs)
             && view.LastFinishedAtMs == schedule.FinishedMs
             && view.TypicalRunMs == schedule.TypicalRunMs
-            && view.LateSinceMs == schedule.LateSinceMs(state.ClockMs)
+            && view.LateSinceMs == schedule.LateSinceMs(state.ClockMs, state.SteadyMs)
             && view.LiveRunSeqs.SequenceEqual(schedule.Running.Keys)
             && view.UpcomingOccurrences.Select(static armed => (armed.FireTimeMs, armed.DueMs))
                 .SequenceEqual(schedule.Armed.Select(static armed => (armed.FireTimeMs, armed.DueMs)));
