@@ -32,8 +32,7 @@ internal static class JsonFields
     /// <summary>Formats an enum value by its protocol name, such as <c>AT_MOST_ONCE</c>.</summary>
     public static string Word<T>(T value)
         where T : struct, Enum =>
-        string.Concat(value.ToString().Select(static (c, i) => i > 0 && char.IsUpper(c) ? $"_{c}" : $"{c}"))
-            .ToUpperInvariant();
+        JsonNamingPolicy.SnakeCaseUpper.ConvertName(value.ToString());
 
     /// <summary>
     /// Adds bytes as a field. UTF-8 text is stored as is; binary data is base64-encoded, and the field name gets the

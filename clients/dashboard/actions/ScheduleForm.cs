@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using Sched.Sdk;
 
 namespace Sched.Dashboard;
@@ -201,6 +202,5 @@ public sealed class ScheduleForm
     /// <summary>Formats an enum value as a schedctl option value, such as <c>buffer-one</c>.</summary>
     private static string WordOf<T>(T choice)
         where T : struct, Enum =>
-        string.Concat($"{choice}".Select(static (letter, i) =>
-            char.IsAsciiLetterUpper(letter) ? $"{(i == 0 ? "" : "-")}{char.ToLowerInvariant(letter)}" : $"{letter}"));
+        JsonNamingPolicy.KebabCaseLower.ConvertName($"{choice}");
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Sched.V1;
 
@@ -43,8 +44,7 @@ public sealed class JsonShape
     /// <summary>An enum value's name without the enum prefix: <c>SKIP</c> for <c>OVERLAP_SKIP</c>.</summary>
     public static string NameOf(EnumValueDescriptor value) => NamesByValue.GetOrAdd(value, static value =>
     {
-        var type = string.Concat(value.EnumDescriptor.Name.Select(
-            static (c, i) => i > 0 && char.IsUpper(c) ? $"_{c}" : $"{char.ToUpperInvariant(c)}")) + "_";
+        var type = JsonNamingPolicy.SnakeCaseUpper.ConvertName(value.EnumDescriptor.Name) + "_";
         return value.Name.StartsWith(type, StringComparison.Ordinal) ? value.Name[type.Length..] : value.Name;
     });
 
