@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using Sched.Sdk;
 
 namespace Sched.Dashboard;
@@ -16,9 +15,6 @@ public sealed class ScheduleForm
     /// all fields in its URL.
     /// </summary>
     public const int InputCharsMax = 800;
-
-    /// <summary>The key for errors that belong to no field.</summary>
-    public const string Other = "other";
 
     /// <param name="present">The current definition, or an empty one for a new schedule.</param>
     /// <param name="fields">The submitted fields.</param>
@@ -90,117 +86,16 @@ public sealed class ScheduleForm
     public bool CanShowInput => Present.Job.Payload.Length <= InputCharsMax
         && !TextOf(Present.Job.Payload).AsSpan().ContainsAny('\uFFFD', '\0');
 
-    /// <summary>
-    /// Returns the schedctl command that makes the same change, or an empty string if the change cannot be expressed
-    /// with command-line options.
-    /// </summary>
-    public string CommandFor(string space)
-    {
-        var (times, job, rules) = (Result.Times, Result.Job, Result.Policy);
-        var areNewTimes = RecurrenceText.Of(times) != RecurrenceText.Of(Present.Times);
-        List<(string, string)> options = [];
-        if (areNewTimes)
-        {
-            options.AddRange(times.Cron.Select(static text => ("--cron", text)));
-            options.AddRange(times.Every.Select(static text => ("--every", text)));
-            options.AddRange(times.RRule.Select(static text => ("--rrule", text)));
-            options.AddRange(times.At.Select(static text => ("--at", text)));
-            AddIf("--fixed-delay", times.FixedDelay ?? "", "");
-            AddIf("--manual", times.Manual ? "true" : "", "");
-        }
-
-        AddIf("--timezone", times.TimeZone, IsNew ? "UTC" : Present.Times.TimeZone);
-        var exclude = string.Join('\n', times.Exclude);
-        AddIf("--exclude", exclude, string.Join('\n', Present.Times.Exclude));
-        AddIf("--calendar", times.Calendar ?? "", Present.Times.Calendar ?? "");
-        AddIf("--non-business-day", WordOf(PolicyOf(times)), WordOf(PolicyOf(Present.Times)));
-        AddIf("--business-day", FormatBusinessDay(times.BusinessDay), FormatBusinessDay(Present.Times.BusinessDay));
-        AddIf("--type", job.Type, Present.Job.Type);
-        AddIf("--queue", job.Queue, Present.Job.Queue);
-        AddIf("--payload", TextOf(job.Payload), TextOf(Present.Job.Payload));
-        AddIf("--max-attempts", $"{job.Retry?.MaxAttempts}", $"{Present.Job.Retry?.MaxAttempts}");
-        AddIf("--misfire", WordOf(rules.Misfire), WordOf(Present.Policy.Misfire));
-        AddIf("--overlap", WordOf(rules.Overlap), WordOf(Present.Policy.Overlap));
-        AddIf("--late-after", DurationFormat.Of(rules.LateAfter), DurationFormat.Of(Present.Policy.LateAfter));
-        AddIf("--jitter", DurationFormat.Of(rules.Jitter), DurationFormat.Of(Present.Policy.Jitter));
-
-        // The form edits a whole HTTP call, whereas --payload sets only its body.
-        var isInexpressible = options.Any(option =>
-            option.Item1 == "--payload" ? job.ContentType == JobContentTypes.HttpCall : option.Item2.Length == 0);
-        return isInexpressible || (areNewTimes && times.EveryDays is not null) ? ""
-            : ShellCommand.For(Result.Name, space, IsNew ? "schedule put" : "schedule update", options);
-
-        void AddIf(string name, string text, string before)
-        {
-            if (text != before)
-            {
-                options.AddRange(text.Split(name == "--exclude" ? '\n' : '\0').Select(part => (name, part)));
-            }
-        }
-    }
-
-    /// <summary>Attaches the cluster's validation errors to their fields.</summary>
-    public void Reject(SchedException rejection)
-    {
-        switch (rejection.Reason)
-        {
-            case ErrorReasons.EtagMismatch:
-                Fields.Reject("name", "A schedule with this name already exists. Choose another name.");
-                break;
-            case ErrorReasons.CalendarNotFound:
-                Fields.Reject("calendar", rejection.Message);
-                break;
-            case ErrorReasons.QueueNotFound:
-                Fields.Reject("queue", rejection.Message);
-                break;
-            case var _ when rejection.Fields.Count == 0:
-                Fields.Reject(Other, rejection.Message);
-                break;
-        }
-
-        foreach (var (path, text) in rejection.Fields)
-        {
-            var field = FieldOf(path);
-            Fields.Reject(field, Fields[field].Length == 0 && field != Other
-                ? "This field is required."
-                : $"{char.ToUpperInvariant(text[0])}{text[1..]}");
-        }
-    }
-
-    private static string FieldOf(string path) => path switch
-    {
-        "times.time_zone" => "time_zone",
-        "times.exclude" => "except",
-        "times.calendar" => "calendar",
-        "times.non_business_day" => "non_business_day",
-        "times.business_day" => "business_day",
-        "name" => "name",
-        "job.type" => "type",
-        "job.queue" => "queue",
-        "job.payload" => "input",
-        "policy.overlap" => "overlap",
-        "policy.misfire" => "missed",
-        "policy.jitter" => "jitter",
-        "policy.late_after" => "late",
-        _ when path.StartsWith("times", StringComparison.Ordinal) => "when",
-        _ => Other,
-    };
-
-    private static NonBusinessDayPolicy PolicyOf(ScheduleTimes times) =>
+    internal static NonBusinessDayPolicy PolicyOf(ScheduleTimes times) =>
         times.NonBusinessDay ?? NonBusinessDayPolicy.Skip;
 
     private static (bool IsCorrect, IReadOnlyList<string> Dates) ReadDates(string text) =>
         (true, text.Split([',', ' ', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
 
-    private static string FormatBusinessDay(int day) => day == 0 ? "" : day.ToString(CultureInfo.InvariantCulture);
+    internal static string FormatBusinessDay(int day) => day == 0 ? "" : day.ToString(CultureInfo.InvariantCulture);
 
     private static (bool IsCorrect, int Day) ReadBusinessDay(string text) =>
         (int.TryParse(text, CultureInfo.InvariantCulture, out var day) || text.Length == 0, day);
 
-    private static string TextOf(ReadOnlyMemory<byte> payload) => Encoding.UTF8.GetString(payload.Span);
-
-    /// <summary>Formats an enum value as a schedctl option value, such as <c>buffer-one</c>.</summary>
-    private static string WordOf<T>(T choice)
-        where T : struct, Enum =>
-        JsonNamingPolicy.KebabCaseLower.ConvertName($"{choice}");
+    internal static string TextOf(ReadOnlyMemory<byte> payload) => Encoding.UTF8.GetString(payload.Span);
 }
