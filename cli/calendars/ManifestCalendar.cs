@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Sched.Calendar;
 using Sched.Cli.Schedules;
 using Sched.V1;
@@ -26,23 +27,20 @@ internal sealed record ManifestCalendar(int Line, string Namespace, CalendarSpec
     public static void Write(CalendarInfo calendar, YamlWriter yaml)
     {
         var spec = calendar.Spec;
-        yaml.Line(1, $"- name: {YamlWriter.Scalar(spec.Name)}");
+        var item = new JsonObject { ["name"] = spec.Name };
         if (calendar.Namespace != "default")
         {
-            yaml.Entry(2, "namespace", calendar.Namespace);
+            item["namespace"] = calendar.Namespace;
         }
 
         if (spec.Description.Length > 0)
         {
-            yaml.Entry(2, "description", spec.Description);
+            item["description"] = spec.Description;
         }
 
-        yaml.Line(2, $"weekend: [{string.Join(", ", spec.Weekend)}]");
-        yaml.Line(2, spec.Dates.Count == 0 ? "dates: []" : "dates:");
-        foreach (var date in spec.Dates)
-        {
-            yaml.Line(3, $"- {YamlWriter.Scalar(date)}");
-        }
+        item["weekend"] = new JsonArray([.. spec.Weekend.Select(static day => (JsonNode)day)]);
+        item["dates"] = new JsonArray([.. spec.Dates.Select(static date => (JsonNode)date)]);
+        yaml.Item(item, longList: "dates");
     }
 
     private static ManifestCalendar Read(YamlMap map, string defaultNamespace)

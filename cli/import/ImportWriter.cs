@@ -1,4 +1,4 @@
-using System.Globalization;
+using System.Text.Json.Nodes;
 using Sched.Cli.Schedules;
 using Sched.Cli.Workers;
 
@@ -10,114 +10,60 @@ internal static class ImportWriter
     public static void Write(ImportResult import, TextWriter writer)
     {
         var yaml = new YamlWriter(writer);
-        foreach (var note in import.Notes)
+        foreach (var note in import.Notes.Concat(import.Rejections.Select(static each => $"rejected: {each}")))
         {
-            yaml.Comment(0, note);
+            yaml.Comment(note);
         }
 
-        foreach (var rejection in import.Rejections)
-        {
-            yaml.Comment(0, $"rejected: {rejection}");
-        }
-
-        yaml.Entry(0, "set", import.Set);
-        if (import.Schedules.Count == 0)
-        {
-            yaml.Line(0, "schedules: []");
-            return;
-        }
-
-        yaml.Line(0, "schedules:");
+        yaml.Entry("set", import.Set);
+        yaml.BeginList("schedules", import.Schedules.Count);
         foreach (var schedule in import.Schedules)
         {
-            Write(schedule, yaml);
+            yaml.Comment(schedule.Source);
+            schedule.Differences.ToList().ForEach(difference => yaml.Comment($"difference: {difference}"));
+            yaml.Item(ToItem(schedule));
         }
     }
 
-    private static void Write(ImportedSchedule schedule, YamlWriter yaml)
-    {
-        yaml.Comment(1, schedule.Source);
-        foreach (var difference in schedule.Differences)
-        {
-            yaml.Comment(1, $"difference: {difference}");
-        }
+    // The description is visible to read-only callers, so it must not include the command, which may contain a
+    // password.
+    private static JsonObject ToItem(ImportedSchedule schedule) => ToMapping(
+    [
+        ("name", schedule.Name),
+        ("description", schedule.Comment),
+        ("namespace", schedule.Namespace),
+        ("time_zone", schedule.Zone),
+        ("cron", schedule.Cron is [var only] ? only : ToList(schedule.Cron)),
+        ("every", schedule.Every),
+        .. schedule.Policies.Select(static each => (each.Key, each.Value == "true" ? true : (JsonNode)each.Value)),
+        ("job", ToJob(schedule)),
+    ]);
 
-        yaml.Line(1, $"- name: {YamlWriter.Scalar(schedule.Name)}");
+    private static JsonObject ToJob(ImportedSchedule schedule) => ToMapping(
+    [
+        ("type", schedule.Template is null ? CommandJob.Type : JobTemplate.Type),
+        ("queue", schedule.Queue),
+        ("command", ToList(schedule.Command)),
+        ("shell_command", schedule.ShellCommand),
+        ("like_cron", schedule.ShellCommand.Length > 0 ? true : null),
+        ("shell", schedule.Shell),
+        ("user", schedule.User),
+        ("input", schedule.Input),
+        ("variables", schedule.Variables.Count == 0 ? null : new JsonObject(
+            schedule.Variables.Select(static each => KeyValuePair.Create(each.Name, (JsonNode?)each.Value)))),
+        ("delivery", schedule.IsOnce ? "AT_MOST_ONCE" : null),
+        ("max_attempts", schedule.MaxAttempts),
+        ("run_timeout", DurationFormat.Of(schedule.RunTimeout)),
+        ("start_deadline", DurationFormat.Of(schedule.StartDeadline)),
+        ("content_type", schedule.Template is null ? null : JobTemplate.ContentType),
+        ("payload", schedule.Template?.Json.DeepClone()),
+    ]);
 
-        // The description is visible to read-only callers, so it must not include the command, which may contain a
-        // password.
-        Write(yaml, 2, "description", schedule.Comment);
-        Write(yaml, 2, "namespace", schedule.Namespace);
-        Write(yaml, 2, "time_zone", schedule.Zone);
-        if (schedule.Cron.Count > 0)
-        {
-            yaml.Line(2, $"cron: {(schedule.Cron is [var only] ? YamlWriter.Scalar(only) : List(schedule.Cron))}");
-        }
+    private static JsonArray? ToList(IReadOnlyList<string> texts) =>
+        texts.Count == 0 ? null : new JsonArray([.. texts.Select(static text => (JsonNode)text)]);
 
-        Write(yaml, 2, "every", schedule.Every);
-        foreach (var (key, value) in schedule.Policies)
-        {
-            yaml.Line(2, $"{key}: {value}");
-        }
-
-        yaml.Line(2, "job:");
-        WriteJob(schedule, yaml);
-    }
-
-    private static void WriteJob(ImportedSchedule schedule, YamlWriter yaml)
-    {
-        Write(yaml, 3, "type", schedule.Template is null ? CommandJob.Type : JobTemplate.Type);
-        Write(yaml, 3, "queue", schedule.Queue);
-        if (schedule.Command.Count > 0)
-        {
-            yaml.Line(3, $"command: {List(schedule.Command)}");
-        }
-
-        Write(yaml, 3, "shell_command", schedule.ShellCommand);
-        if (schedule.ShellCommand.Length > 0)
-        {
-            yaml.Line(3, "like_cron: true");
-        }
-
-        Write(yaml, 3, "shell", schedule.Shell);
-        Write(yaml, 3, "user", schedule.User);
-        Write(yaml, 3, "input", schedule.Input);
-        if (schedule.Variables.Count > 0)
-        {
-            yaml.Line(3, "variables:");
-            foreach (var (name, value) in schedule.Variables)
-            {
-                yaml.Entry(4, name, value);
-            }
-        }
-
-        if (schedule.IsOnce)
-        {
-            yaml.Line(3, "delivery: AT_MOST_ONCE");
-        }
-
-        if (schedule.MaxAttempts is { } attempts)
-        {
-            yaml.Line(3, string.Create(CultureInfo.InvariantCulture, $"max_attempts: {attempts}"));
-        }
-
-        Write(yaml, 3, "run_timeout", DurationFormat.Of(schedule.RunTimeout));
-        Write(yaml, 3, "start_deadline", DurationFormat.Of(schedule.StartDeadline));
-        if (schedule.Template is { } template)
-        {
-            Write(yaml, 3, "content_type", JobTemplate.ContentType);
-            yaml.Entry(3, "payload", template.Json);
-        }
-    }
-
-    private static string List(IReadOnlyList<string> texts) =>
-        $"[{string.Join(", ", texts.Select(YamlWriter.Scalar))}]";
-
-    private static void Write(YamlWriter yaml, int depth, string key, string value)
-    {
-        if (value.Length > 0)
-        {
-            yaml.Line(depth, $"{key}: {YamlWriter.Scalar(value)}");
-        }
-    }
+    // Omits the entries without a value.
+    private static JsonObject ToMapping((string Key, JsonNode? Value)[] entries) => new(entries
+        .Where(static entry => entry.Value is not null && entry.Value.ToJsonString() != "\"\"")
+        .Select(static entry => KeyValuePair.Create(entry.Key, entry.Value)));
 }

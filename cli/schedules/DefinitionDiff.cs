@@ -61,7 +61,7 @@ internal static class DefinitionDiff
         var yaml = new YamlWriter(text);
         foreach (var (key, value) in ExportedSchedule.Of(definition))
         {
-            yaml.Entry(0, key, value!);
+            yaml.Entry(key, value);
         }
 
         return text.ToString().TrimEnd('\n').Split('\n');

@@ -113,23 +113,16 @@ internal static class ExportCommand
         string[] sets = [.. schedules.Select(static schedule => schedule.Request.Set ?? "").Distinct()];
         if (sets is [{ Length: > 0 } set])
         {
-            yaml.Entry(0, "set", set);
+            yaml.Entry("set", set);
         }
 
         if (calendars.Count > 0)
         {
-            yaml.Line(0, "calendars:");
+            yaml.BeginList("calendars", calendars.Count);
             calendars.ForEach(calendar => ManifestCalendar.Write(calendar, yaml));
         }
 
-        yaml.Line(0, schedules.Count == 0 ? "schedules: []" : "schedules:");
-        foreach (var definition in schedules.Select(static schedule => ExportedSchedule.Of(schedule)))
-        {
-            yaml.Line(1, $"- name: {YamlWriter.Scalar((string)definition["name"]!)}");
-            foreach (var (key, value) in definition.Skip(1))
-            {
-                yaml.Entry(2, key, value!);
-            }
-        }
+        yaml.BeginList("schedules", schedules.Count);
+        schedules.ForEach(schedule => yaml.Item(ExportedSchedule.Of(schedule)));
     }
 }

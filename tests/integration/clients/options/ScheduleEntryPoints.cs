@@ -94,7 +94,7 @@ internal static class ScheduleEntryPoints
         var yaml = new YamlWriter(text);
         foreach (var (key, value) in optionCase.ToSchedule())
         {
-            yaml.Entry(0, key, value!);
+            yaml.Entry(key, value);
         }
 
         await context.SchedctlAsync(["apply", "--file", "-"], $"{text}");

@@ -68,7 +68,7 @@ public sealed class CronCompatibilityTests : IDisposable
     {
         var more = options.Contains("like_cron", StringComparison.Ordinal) ? options : $"like_cron: true, {options}";
         var map = Assert.IsType<YamlMap>(Assert.Single(
-            YamlReader.Read($"{{shell_command: {YamlWriter.Scalar(line)}, {more}}}")));
+            YamlReader.Read($"{{shell_command: {YamlScalar.Of(line)}, {more}}}")));
         using var worker = new CancellationTokenSource();
         using var handler = new ExecJobHandler([], new CommandOptions { TrustsJobs = true }, worker, default);
         var job = new JobContext(

@@ -101,7 +101,7 @@ public sealed class ImportReaderTests
     [InlineData("a\n\t\"\\", "\"a\\n\\t\\\"\\\\\"")]
     public void A_scalar_is_quoted_where_it_must_be(string text, string written)
     {
-        Assert.Equal(written, YamlWriter.Scalar(text));
+        Assert.Equal(written, YamlScalar.Of(text));
         Assert.Equal(text, Assert.IsType<YamlText>(Assert.Single(YamlReader.Read($"- {written}")
             is [YamlList list] ? list.Items : [])).Value);
     }
@@ -110,7 +110,7 @@ public sealed class ImportReaderTests
     public void Any_text_survives_being_written_and_read(byte[] bytes)
     {
         var text = Encoding.Latin1.GetString(bytes);
-        var list = Assert.IsType<YamlList>(Assert.Single(YamlReader.Read($"- {YamlWriter.Scalar(text)}\n")));
+        var list = Assert.IsType<YamlList>(Assert.Single(YamlReader.Read($"- {YamlScalar.Of(text)}\n")));
         Assert.Equal(text, Assert.IsType<YamlText>(Assert.Single(list.Items)).Value);
     }
 
