@@ -30,14 +30,9 @@ internal sealed class SustainedLoad(StartTimeRecorder recorder, string queue, in
     public async Task RunAsync(string[] endpoints, CancellationToken cancellation)
     {
         using var client = new SchedClient(new SchedClientOptions { Endpoints = endpoints });
-
-        // A dedicated thread keeps the pace when the thread pool is busy, and sleeps more precisely than a timer.
-        var pending = await Task.Factory.StartNew(
-            () => SubmitAll(client, cancellation),
-            cancellation,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default);
-        await Task.WhenAll(pending);
+        await OpenLoop.RunAsync(
+            number => number < recorder.Jobs && !_isStopped ? recorder.PlannedOf(number) : null,
+            (number, _) => SubmitAsync(client, number), cancellation);
     }
 
     /// <summary>Ends the load before all of the recorder's jobs are submitted.</summary>
@@ -66,31 +61,9 @@ internal sealed class SustainedLoad(StartTimeRecorder recorder, string queue, in
         return Enumerable.Range(first, count);
     }
 
-    // Returns the submits that may not have completed yet.
-    private Queue<Task> SubmitAll(SchedClient client, CancellationToken cancellation)
-    {
-        var pending = new Queue<Task>();
-        for (var number = 0; number < recorder.Jobs && !_isStopped; number++)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            while (TimeProvider.System.GetUtcNow() < recorder.PlannedOf(number))
-            {
-                Thread.Sleep(1);
-            }
-
-            pending.Enqueue(SubmitAsync(client, number));
-            _sent = number + 1;
-            while (pending.TryPeek(out var oldest) && oldest.IsCompletedSuccessfully)
-            {
-                _ = pending.Dequeue();
-            }
-        }
-
-        return pending;
-    }
-
     private async Task SubmitAsync(SchedClient client, int number)
     {
+        _sent = number + 1;
         var job = new JobRequest
         {
             Type = "noop",

@@ -12,7 +12,6 @@ internal sealed class OpenLoopLoad(string[] endpoints, int rate) : IDisposable
 {
     // The delay of the submitted jobs. It is long enough that none of them runs during the measurement.
     private static readonly TimeSpan Delay = TimeSpan.FromDays(2);
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
 
     private readonly SchedClient _client = new(new SchedClientOptions { Endpoints = endpoints });
     private int _errors;
@@ -22,22 +21,12 @@ internal sealed class OpenLoopLoad(string[] endpoints, int rate) : IDisposable
 
     public int Errors => _errors;
 
-    public async Task RunAsync(DateTimeOffset end, CancellationToken cancellation)
+    public Task RunAsync(DateTimeOffset end, CancellationToken cancellation)
     {
         var start = TimeProvider.System.GetUtcNow();
-        var waiting = new List<Task>();
-        for (var sent = 0L; rate > 0 && TimeProvider.System.GetUtcNow() is var now && now < end;)
-        {
-            for (var target = (long)((now - start).TotalSeconds * rate); sent < target; sent++)
-            {
-                waiting.Add(SubmitAsync(start + TimeSpan.FromSeconds((double)sent / rate), cancellation));
-            }
-
-            waiting.RemoveAll(static task => task.IsCompletedSuccessfully);
-            await Task.Delay(Tick, cancellation);
-        }
-
-        await Task.WhenAll(waiting);
+        return OpenLoop.RunAsync(
+            number => rate > 0 && start.AddSeconds((double)number / rate) is var at && at < end ? at : null,
+            (_, at) => SubmitAsync(at, cancellation), cancellation);
     }
 
     public double Ms(int percent) => Percentile.Ms([.. Submits.Select(static each => each.Us).Order()], percent);

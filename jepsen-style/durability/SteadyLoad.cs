@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Sched.JepsenStyle.History;
 using Sched.Sdk;
 using Sched.Tests.Production;
 
@@ -13,7 +14,6 @@ internal sealed class SteadyLoad(ProductionCluster cluster, int rate) : IDisposa
     private const string Queue = "steady";
 
     private static readonly byte[] Payload = new byte[200];
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(5);
 
     private readonly SchedClient _client = cluster.NewClient(cluster.Tokens.Load);
 
@@ -26,20 +26,11 @@ internal sealed class SteadyLoad(ProductionCluster cluster, int rate) : IDisposa
         var worker = new JobWorker(
             cluster.WorkerOptions(cluster.Tokens.Load) with { Queues = [Queue], Slots = 256 },
             static (_, _) => ValueTask.FromResult(JobResult.Success()));
-        var pending = new List<Task> { worker.RunAsync(stop) };
-        var start = TimeProvider.System.GetTimestamp();
-        for (var sent = 0L; !stop.IsCancellationRequested;)
-        {
-            for (var due = (long)(TimeProvider.System.GetElapsedTime(start).TotalSeconds * rate); sent < due; sent++)
-            {
-                pending.Add(SubmitAsync(sent, stop));
-            }
-
-            pending.RemoveAll(static task => task.IsCompletedSuccessfully);
-            await Task.Delay(Tick, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await Task.WhenAll(pending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var (working, start) = (worker.RunAsync(stop), TimeProvider.System.GetUtcNow());
+        var load = OpenLoop.RunAsync(
+            number => stop.IsCancellationRequested ? null : start.AddSeconds((double)number / rate),
+            (number, _) => SubmitAsync(number, stop), CancellationToken.None);
+        await Task.WhenAll(working, load).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Dispose() => _client.Dispose();
