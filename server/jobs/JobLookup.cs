@@ -488,7 +488,7 @@ internal sealed class JobLookup(Replica node)
                 ? $"It is behind {FormatJobReference(message.Behind)}, which has the same key."
             : _waitReasonExplainer.Explain(message, job.Seq, in run, rules, mapper.EpochUnixMs);
         message.Progress = JobMapper.ToMessage(
-            node.Runtime.GetLeaseProgress(run.SessionNumber, run.LeaseToken), mapper.EpochUnixMs);
+            node.Runtime.Workers.GetLeaseProgress(run.SessionNumber, run.LeaseToken), mapper.EpochUnixMs);
         return message;
     }
 

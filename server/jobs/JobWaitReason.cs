@@ -65,13 +65,14 @@ internal sealed class JobWaitReason(Replica node)
     }
 
     // Warns if the queue has no workers, which reveals a misspelled queue name before the job is due.
-    private string GetNoWorkerWarning(Job job, uint queue) => node.Runtime.ListQueueWorkers(queue, 1).Count > 0 ? ""
+    private string GetNoWorkerWarning(Job job, uint queue) =>
+        node.Runtime.Workers.ListQueueWorkers(queue, 1).Count > 0 ? ""
         : $" {WaitReasons.NoWorker(job.Spec.Queue)}";
 
     private string ExplainUnsupportedType(Job job, string worker, uint queue, string when)
     {
         var (type, name) = (job.Spec.Type, job.Spec.Queue);
-        var workers = node.Runtime.ListQueueWorkers(queue, MaxWorkersExamined);
+        var workers = node.Runtime.Workers.ListQueueWorkers(queue, MaxWorkersExamined);
         string[] known = [.. workers.Take(MaxWorkersScannedForTypes).SelectMany(static each => each.JobTypes).Distinct()
             .Order(StringComparer.Ordinal)];
         var others = workers.Any(each => each.JobTypes.Contains(type)) ? $"Another worker on queue '{name}' has one."
@@ -95,7 +96,7 @@ internal sealed class JobWaitReason(Replica node)
 
     private string? ExplainUnreadableState(Job job, long seq, uint queue) =>
         node.Host.Read(engine => engine.SavedStates.Find(seq)) is { HasStateOrGroups: true }
-        && node.Runtime.ListQueueWorkers(queue, MaxWorkersExamined) is { Count: > 0 } workers
+        && node.Runtime.Workers.ListQueueWorkers(queue, MaxWorkersExamined) is { Count: > 0 } workers
         && workers.All(static worker => worker is { HasReportedToLeader: true, ReadsSavedState: false })
             ? $"It has saved state or children, which no worker on queue '{job.Spec.Queue}' can read. "
                 + "Upgrade the workers."
@@ -104,7 +105,7 @@ internal sealed class JobWaitReason(Replica node)
     private string ExplainWorkerWait(Job job, long seq, uint queue, QueueWaitReason reason)
     {
         var counts = default(QueueWorkerCounts);
-        foreach (var worker in node.Runtime.ListQueueWorkers(queue, MaxWorkersExamined))
+        foreach (var worker in node.Runtime.Workers.ListQueueWorkers(queue, MaxWorkersExamined))
         {
             counts = counts.WithWorkerAdded(
                 worker, node.Host.Read(engine => engine.Sessions.Find(worker.SessionNumber)));
@@ -131,7 +132,7 @@ internal sealed class JobWaitReason(Replica node)
 
     private string ExplainLeased(Job job, in RunView run, RunPolicy policy, RelativeTimes times)
     {
-        var worker = node.Runtime.FindWorker(run.SessionNumber);
+        var worker = node.Runtime.Workers.FindWorker(run.SessionNumber);
         var name = FormatWorkerName(job.Worker);
         var hasStarted = worker?.StartedLeaseTokens.Contains(run.LeaseToken.Value) == true;
         if (worker?.UnresponsiveSinceMs is { } unresponsiveMs)

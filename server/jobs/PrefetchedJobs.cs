@@ -8,7 +8,7 @@ internal static class PrefetchedJobs
 {
     public static bool IsPrefetched(Replica node, in RunView run) =>
         run.State == RunState.Leased
-        && node.Runtime.FindWorker(run.SessionNumber)?.IsPrefetched(run.LeaseToken) == true;
+        && node.Runtime.Workers.FindWorker(run.SessionNumber)?.IsPrefetched(run.LeaseToken) == true;
 
     public static Dictionary<uint, IdleLeases> CountIdleLeasesByQueue(Replica node) =>
         CountIdleLeasesBy(node, static (_, lease) => lease.QueueNumber);
@@ -22,7 +22,7 @@ internal static class PrefetchedJobs
         var leases = new List<LeaseView>();
         foreach (var session in node.Host.Read(static engine => engine.Sessions.List(0, Limits.MaxSessions)))
         {
-            if (node.Runtime.FindWorker(session.Number) is not { } worker
+            if (node.Runtime.Workers.FindWorker(session.Number) is not { } worker
                 || worker.CountRunningJobs(session.LeasedCount) == session.LeasedCount)
             {
                 continue;

@@ -44,7 +44,7 @@ internal readonly record struct QueueWorkerCounts(
         var countsByQueue = new Dictionary<uint, QueueWorkerCounts>();
         foreach (var session in node.Host.Read(static engine => engine.Sessions.List(0, Limits.MaxSessions)))
         {
-            var worker = node.Runtime.FindWorker(session.Number);
+            var worker = node.Runtime.Workers.FindWorker(session.Number);
             foreach (var queue in session.QueueNumbers.Distinct())
             {
                 countsByQueue[queue] = countsByQueue.GetValueOrDefault(queue).WithWorkerAdded(worker, session);

@@ -49,7 +49,7 @@ internal sealed partial class QueueEndpoint
                 .Where(static alert => !alert.IsSilenced)
                 .CountBy(static alert => alert.Key.Namespace)
                 .ToDictionary();
-            var abandoned = node.Runtime.CountAbandonedSessions();
+            var abandoned = node.Runtime.Workers.CountAbandonedSessions();
             var level = node.Host.Read(static engine => engine.FeatureLevel);
             foreach (var name in names.Take(NamespacesPerPage))
             {

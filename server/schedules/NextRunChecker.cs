@@ -32,7 +32,7 @@ internal sealed class NextRunChecker(
     private readonly HumanizedTime _timeFormatter = new(localTimeOf(node.Runtime.NowMs));
     private readonly QueueView _queue = node.Host.Read(engine => engine.Queues.GetView(view.QueueNumber));
     private readonly IReadOnlyList<WorkerView> _workers =
-        node.Runtime.ListQueueWorkers(view.QueueNumber, MaxWorkersExamined);
+        node.Runtime.Workers.ListQueueWorkers(view.QueueNumber, MaxWorkersExamined);
 
     private bool IsFixedDelayAwaitingRun => view is { HasFixedDelay: true, IsExhausted: false, LiveRunSeqs.Count: > 0 };
 

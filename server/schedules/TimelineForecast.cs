@@ -180,7 +180,7 @@ internal sealed class TimelineForecast(Replica node, ScheduleGroups groups, long
             .Where(session => session.QueueNumbers.Any(_queueInfoById.ContainsKey))
             .GroupBy(static session => string.Join(' ', session.QueueNumbers.Order())))
         {
-            var accepting = workers.Select(session => node.Runtime.FindWorker(session.Number))
+            var accepting = workers.Select(session => node.Runtime.Workers.FindWorker(session.Number))
                 .Where(static worker => worker is { Slots: > 0, UnresponsiveSinceMs: null });
             _planner.AddWorkerGroup(workers.First().QueueNumbers, accepting.Sum(static worker => worker!.Slots));
         }

@@ -51,7 +51,7 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
             MaxResentJobs = FieldRanges.PollJobsRequest.Max.Max,
             MaxResentBytes = MaxResentBytes,
         };
-        _session = await node.Runtime.OpenWorkerSessionAsync(client, limitedHello, this);
+        _session = await node.Runtime.Workers.OpenWorkerSessionAsync(client, limitedHello, this);
         Seat.Release();
         PollJobsResponse? response = null;
         try

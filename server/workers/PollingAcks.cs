@@ -51,7 +51,7 @@ internal sealed class PollingAcks(Replica node, Caller caller, IReadOnlyList<Ack
             var codes = error is not null ? [] : await (acks[0].Request.AckCase switch
             {
                 AckLeaseRequest.AckOneofCase.Heartbeat => Task.WhenAll(acks.Select(ack => RenewAsync(session, ack))),
-                AckLeaseRequest.AckOneofCase.Release => node.Runtime.ReleaseLeasesAsync(
+                AckLeaseRequest.AckOneofCase.Release => node.Runtime.Workers.ReleaseLeasesAsync(
                     session, [.. acks.Select(static ack => new RunRef(ack.Lease.JobSeq, ack.Lease.Token))]),
                 _ => ReportOutcomesAsync(session, acks),
             });
@@ -75,7 +75,7 @@ internal sealed class PollingAcks(Replica node, Caller caller, IReadOnlyList<Ack
     private async Task<ResultCode> RenewAsync(SessionId session, ValidAck ack)
     {
         (int, string)? progress = ack.Request.Progress is { } report ? (report.Percent, report.Note) : null;
-        var mustStop = await node.Runtime.RenewLeaseAsync(session, ack.Lease.Token, progress);
+        var mustStop = await node.Runtime.Workers.RenewLeaseAsync(session, ack.Lease.Token, progress);
         _mustStop[ack.Index] = mustStop == true;
         return mustStop is null ? ResultCode.LeaseLost : ResultCode.Done;
     }
@@ -84,7 +84,7 @@ internal sealed class PollingAcks(Replica node, Caller caller, IReadOnlyList<Ack
     {
         var block = new AckBlock { Items = { acks.Select(static ack => ToAckItem(ack.Request, ack.Lease)) } };
         var items = WorkerMapper.ToAckItems(block, static _ => null);
-        var codes = await node.Runtime.AckLeasesAsync(session, items);
+        var codes = await node.Runtime.Workers.AckLeasesAsync(session, items);
         node.ReleasedJobs.RecordAcks(items.Where((_, i) => codes[i] == ResultCode.Done));
         return codes;
     }

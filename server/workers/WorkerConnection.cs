@@ -180,7 +180,7 @@ internal sealed partial class WorkerConnection(
                 async () =>
                 {
                     await node.YieldBeforeResumeAsync(leases);
-                    return await node.Runtime.OpenWorkerSessionAsync(
+                    return await node.Runtime.Workers.OpenWorkerSessionAsync(
                         CallerHeaders.GetQuotaKey(http), workerHello, this);
                 },
                 _callCancellation);
@@ -498,7 +498,7 @@ internal sealed partial class WorkerConnection(
     private async Task HandleAckAsync(SessionConnection session, AckBlock ack, long bytes)
     {
         ApiErrors.ThrowIf(WorkerMapper.Validate(ack));
-        var items = WorkerMapper.ToAckItems(ack, node.Runtime.FindSessionNumber);
+        var items = WorkerMapper.ToAckItems(ack, node.Runtime.Workers.FindSessionNumber);
         var outcome = await session.AckAsync(
             new FencingToken((long)ack.FirstToken), ack.Count, ack.Succeeded.Memory, items, ack.MeanRunUs);
         var rejected = outcome.RejectedTokens.Select(static each => each.Token).ToHashSet();

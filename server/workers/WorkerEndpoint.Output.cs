@@ -27,7 +27,7 @@ internal sealed partial class WorkerEndpoint
     // Checks that the session holds each piece's lease, so that a worker cannot write to another worker's output.
     private bool[] CheckOutputLeases(SendOutputRequest request, string ns)
     {
-        var session = node.Runtime.FindSessionNumber(request.Session);
+        var session = node.Runtime.Workers.FindSessionNumber(request.Session);
         return node.Host.Read(engine => request.Pieces.Select(piece =>
             engine.Runs.FindStartedRun(piece.JobSeq) is { State: RunState.Leased } run
             && run.LeaseToken.Value == piece.FencingToken && run.SessionNumber == session

@@ -102,7 +102,7 @@ internal sealed partial class WorkerEndpoint
             var caller = Caller.FromContext(context);
             ApiErrors.ThrowIf(node.AuthorizeSession(session, caller.Principal));
             var isOpen = await caller.Seat.ReleaseFor(
-                node.Runtime.RenewSessionAsync(session, client, request.HasSlots ? request.Slots : null));
+                node.Runtime.Workers.RenewSessionAsync(session, client, request.HasSlots ? request.Slots : null));
             await ThrowIfFailedAsync(
                 caller.Seat, isOpen ? ResultCode.Done : ResultCode.SessionExpired, request.Session);
             return new RenewSessionResponse();

@@ -65,7 +65,7 @@ internal sealed partial class WorkerEndpoint
             };
         }
 
-        var result = await caller.Seat.WaitWithoutSeatAsync(node.Runtime.SaveStateAsync(lease.Session, save));
+        var result = await caller.Seat.WaitWithoutSeatAsync(node.Runtime.Workers.SaveStateAsync(lease.Session, save));
         var code = result.Code == ResultCode.Duplicate && names is null ? CheckDuplicate(save) : result.Code;
         await ThrowIfFailedAsync(
             caller.Seat,

@@ -38,7 +38,7 @@ internal sealed partial class WorkerEndpoint
                 .Where(session => session.NamespaceNumber == ns && session.WorkerName == request.Name)
                 .ToArray();
             ThrowIf(sessions.Length == 0 ? WorkerNotFound(request.Name) : null);
-            Array.ForEach(sessions, session => node.Runtime.DrainWorker(session.Number));
+            Array.ForEach(sessions, session => node.Runtime.Workers.DrainWorker(session.Number));
             return new DrainWorkerResponse
             {
                 Workers = sessions.Length,

@@ -58,12 +58,12 @@ internal sealed class WorkerPageReader(Replica node)
         bool MatchesRequest(SessionView session) =>
             session.NamespaceNumber == ns && (queue == 0 || session.QueueNumbers.Contains(queue))
             && session.WorkerName.Contains(request.Contains, StringComparison.OrdinalIgnoreCase)
-            && node.Runtime.FindWorker(session.Number) is not { IsAbandoned: true };
+            && node.Runtime.Workers.FindWorker(session.Number) is not { IsAbandoned: true };
     }
 
     private async Task<Worker> BuildWorkerMessageAsync(SessionView session, int maxJobs, long epochUnixMs)
     {
-        var live = node.Runtime.FindWorker(session.Number);
+        var live = node.Runtime.Workers.FindWorker(session.Number);
         var message = new Worker
         {
             Session = SessionIds.FormatDisplayId(session.Id),
@@ -123,7 +123,8 @@ internal sealed class WorkerPageReader(Replica node)
             ScheduledFireTime = jobs[i].Occurrence is { } occurrence
                 ? Times.ToTimestamp(epochUnixMs, occurrence.FireTimeMs)
                 : null,
-            Progress = JobMapper.ToMessage(node.Runtime.GetLeaseProgress(session, leases[i].Token), epochUnixMs),
+            Progress = JobMapper.ToMessage(
+                node.Runtime.Workers.GetLeaseProgress(session, leases[i].Token), epochUnixMs),
         }).ToList();
     }
 }

@@ -110,7 +110,8 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
             QuotaBytes = quotaBytes,
             ResumeLimits = node.ResumeLimiter.Limits,
         };
-        var result = await caller.Seat.WaitWithoutSeatAsync(node.Runtime.RunChildrenAsync(lease.Session, command));
+        var result = await caller.Seat.WaitWithoutSeatAsync(
+            node.Runtime.Workers.RunChildrenAsync(lease.Session, command));
         return result.Code switch
         {
             ResultCode.Done => ToResponse(ChildrenState.ChildrenFinished, request.Count),

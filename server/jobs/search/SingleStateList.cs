@@ -84,7 +84,7 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
                 leases.RemoveAll(
                     lease => lease.Run.Seq <= afterSeq || !condition.MatchesQueue(lease.QueueNumber, engine));
             });
-            var worker = node.Runtime.FindWorker(session.Number);
+            var worker = node.Runtime.Workers.FindWorker(session.Number);
             seqs.AddRange(leases
                 .Where(lease => condition.MatchesPrefetchState(worker?.IsPrefetched(lease.Token) == true))
                 .Select(static lease => lease.Run.Seq));

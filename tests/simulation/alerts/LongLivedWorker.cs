@@ -39,7 +39,7 @@ internal sealed class LongLivedWorker(
             else if (group.Runtime.IsLeading)
             {
                 var hello = new WorkerHello("default", [queue], "steady", "1", 30_000, "", [], []);
-                _session = await group.Runtime.OpenWorkerSessionAsync("test", hello, this);
+                _session = await group.Runtime.Workers.OpenWorkerSessionAsync("test", hello, this);
                 _session.SetCredit(Slots, Slots, 16 << 20);
             }
 

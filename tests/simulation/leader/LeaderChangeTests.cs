@@ -43,16 +43,18 @@ public sealed class LeaderChangeTests
 
         // All these workers have the same name, but a worker of another queue cannot be the same worker.
         Open("other");
-        Assert.Empty(cluster.Runtime.CountAbandonedSessions());
+        Assert.Empty(cluster.Runtime.Workers.CountAbandonedSessions());
 
         Open("q");
-        Assert.Equal([2U, 4U], cluster.Runtime.ListQueueWorkers(1, 10).Select(static worker => worker.SessionNumber));
-        Assert.Equal([1], cluster.Runtime.CountAbandonedSessions().Values);
+        Assert.Equal(
+            [2U, 4U], cluster.Runtime.Workers.ListQueueWorkers(1, 10).Select(static worker => worker.SessionNumber));
+        Assert.Equal([1], cluster.Runtime.Workers.CountAbandonedSessions().Values);
 
         Open("q");
         Open("q");
         Assert.Equal(
-            [4U, 5U, 6U], cluster.Runtime.ListQueueWorkers(1, 10).Select(static worker => worker.SessionNumber));
+            [4U, 5U, 6U],
+            cluster.Runtime.Workers.ListQueueWorkers(1, 10).Select(static worker => worker.SessionNumber));
 
         void Open(string queue) =>
             cluster.Run(() => cluster.OpenAsync(Namespace, queue, slots: 1, prefetch: 0, TimeSpan.Zero));

@@ -66,8 +66,9 @@ public sealed class LongPollTests : IDisposable
         var wrong = running with { Seq = running.Seq + 1 };
 
         _leader.Run(async () => Assert.Equal([ResultCode.LeaseLost], await (isRelease
-            ? _leader.Runtime.ReleaseLeasesAsync(Session, [wrong])
-            : _leader.Runtime.AckLeasesAsync(Session, [new(wrong.Seq, wrong.Token, AckType.Success, default)]))));
+            ? _leader.Runtime.Workers.ReleaseLeasesAsync(Session, [wrong])
+            : _leader.Runtime.Workers.AckLeasesAsync(
+                Session, [new(wrong.Seq, wrong.Token, AckType.Success, default)]))));
         _leader.Rest(15 * Second);
 
         Assert.Equal(1, _leader.Read(engine => engine.Runs.Find(running.Seq)!.Value.LostWorkerCount));
@@ -185,7 +186,7 @@ public sealed class LongPollTests : IDisposable
     [Fact]
     public void A_poll_cannot_resume_a_session_that_has_other_queues_too() => _leader.Run(async () =>
     {
-        await _leader.Runtime.OpenWorkerSessionAsync(
+        await _leader.Runtime.Workers.OpenWorkerSessionAsync(
             "test", Hello with { Queues = ["q", "other"], IsPolling = false }, new LongPoll(_replica, 1));
 
         var error = await Assert.ThrowsAsync<RpcException>(() => PollAsync(Hello, Second));
@@ -209,7 +210,7 @@ public sealed class LongPollTests : IDisposable
     public void A_lease_whose_release_has_an_unknown_outcome_is_not_redelivered() => _leader.Run(async () =>
     {
         var seq = Assert.Single(await _leader.SubmitAsync("default", "q", jobs: 1, type: "t"));
-        var connection = await _leader.Runtime.OpenWorkerSessionAsync("test", Hello, new LongPoll(_replica, 1));
+        var connection = await _leader.Runtime.Workers.OpenWorkerSessionAsync("test", Hello, new LongPoll(_replica, 1));
         connection.SetCredit(1, 0, long.MaxValue);
         await _leader.PauseAsync(Second);
         connection.SetCredit(0, 0, 0);
@@ -235,12 +236,12 @@ public sealed class LongPollTests : IDisposable
         _leader.Run(async () =>
         {
             _leader.Log.CommitDelay = 0.5 * Second;
-            var release = _leader.Runtime.ReleaseLeasesAsync(Session, [running]);
+            var release = _leader.Runtime.Workers.ReleaseLeasesAsync(Session, [running]);
             await _leader.PauseAsync(0.1 * Second);
             _leader.Log.CommitDelay = null;
             if (hasSecondRelease)
             {
-                await _leader.Runtime.ReleaseLeasesAsync(Session, [running with { Seq = running.Seq + 1 }]);
+                await _leader.Runtime.Workers.ReleaseLeasesAsync(Session, [running with { Seq = running.Seq + 1 }]);
             }
 
             var polled = Assert.Single((await PollAsync(Hello, 3 * Second)).Jobs);
@@ -272,7 +273,7 @@ public sealed class LongPollTests : IDisposable
 
     private async Task SucceedAsync(RunRef run) => Assert.Equal(
         [ResultCode.Done],
-        await _leader.Runtime.AckLeasesAsync(Session, [new(run.Seq, run.Token, AckType.Success, default)]));
+        await _leader.Runtime.Workers.AckLeasesAsync(Session, [new(run.Seq, run.Token, AckType.Success, default)]));
 
     private RunRef StartJob(WorkerHello hello)
     {

@@ -143,7 +143,7 @@ public sealed class NamespaceIsolationTests : IDisposable
             Noisy, ["q"], "holding", "1", Limits.MaxSessionTtlMs, worker.Session.SessionIdText, [], []);
         _leader.Run(async () =>
         {
-            var connection = await _leader.Runtime.OpenWorkerSessionAsync("test", hello, sink);
+            var connection = await _leader.Runtime.Workers.OpenWorkerSessionAsync("test", hello, sink);
             if (disconnects)
             {
                 connection.OnDisconnected();

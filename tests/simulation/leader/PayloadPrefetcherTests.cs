@@ -86,7 +86,7 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
     {
         await Runtime.ProposeAsync("test", new PutQueue("default", "mail", RunPolicy.Default));
         var hello = new WorkerHello("default", ["mail"], "worker", "", Limits.MaxSessionTtlMs, "", [], []);
-        var session = await Runtime.OpenWorkerSessionAsync("worker", hello, _sink);
+        var session = await Runtime.Workers.OpenWorkerSessionAsync("worker", hello, _sink);
         session.SetCredit(slots, 0, 1 << 20);
         _ = KeepAliveAsync(session);
     }

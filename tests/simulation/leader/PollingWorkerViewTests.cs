@@ -86,7 +86,7 @@ public sealed class PollingWorkerViewTests
     private static bool Renew(FaultFreeLeader leader, int? slots)
     {
         var isOpen = false;
-        leader.Run(async () => isOpen = await leader.Runtime.RenewSessionAsync(Session, "test", slots));
+        leader.Run(async () => isOpen = await leader.Runtime.Workers.RenewSessionAsync(Session, "test", slots));
         return isOpen;
     }
 }

@@ -97,7 +97,7 @@ public sealed class ResumedDeliveryTests
             {
                 ReadsSavedState = readsSavedState,
             };
-            worker.Session = await leader.Runtime.OpenWorkerSessionAsync("test", hello, worker);
+            worker.Session = await leader.Runtime.Workers.OpenWorkerSessionAsync("test", hello, worker);
             worker.Session.SetCredit(slots: 1, prefetch: 0, bytes: 1 << 20);
             await leader.PauseAsync(Moment);
             return worker;
@@ -110,7 +110,7 @@ public sealed class ResumedDeliveryTests
             {
                 Suspension = wait,
             };
-            return (await leader.Runtime.SaveStateAsync(id, save)).Code;
+            return (await leader.Runtime.Workers.SaveStateAsync(id, save)).Code;
         }
 
         public void SendLeases(DeliveredBlock block) => Runs.AddRange(block.Runs);

@@ -33,7 +33,7 @@ public sealed class SessionLimitTests : IDisposable
         Assert.Equal(Limit, _leader.Read(static engine => engine.Sessions.OpenSessionNumbers.Count));
     }
 
-    private Task<SessionConnection> OpenAsync(string client) => _leader.Runtime.OpenWorkerSessionAsync(
+    private Task<SessionConnection> OpenAsync(string client) => _leader.Runtime.Workers.OpenWorkerSessionAsync(
         client, new WorkerHello("default", ["q"], "poller", "1", Limits.MaxPollSessionTtlMs, "", [], []),
         new FixedDurationWorker(_leader.Time, 0, TimeSpan.Zero, null));
 }

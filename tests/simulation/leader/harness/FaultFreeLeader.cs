@@ -226,7 +226,7 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
         var ttlMs = (long?)ttl?.TotalMilliseconds ?? Limits.MaxSessionTtlMs;
         var worker = new FixedDurationWorker(Time, slots, handlerTime, ackOf);
         var hello = new WorkerHello(space, [queue], "calm", "1", ttlMs, "", [], []);
-        worker.Begin(await Runtime.OpenWorkerSessionAsync("test", hello, worker));
+        worker.Begin(await Runtime.Workers.OpenWorkerSessionAsync("test", hello, worker));
         worker.Session.SetCredit(slots, prefetch, 16 << 20);
         return worker;
     }

@@ -31,7 +31,7 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
         var hello = new WorkerHello(
             Namespace, [queue], "holding", "1", Limits.MaxSessionTtlMs, Session?.SessionIdText ?? "",
             [.. Leases.Select(static lease => lease.Token.Value)], []);
-        Session = await leader.Runtime.OpenWorkerSessionAsync("test", hello, this);
+        Session = await leader.Runtime.Workers.OpenWorkerSessionAsync("test", hello, this);
         Session.SetCredit(slots, prefetch: 0, bytes);
         await leader.PauseAsync(TimeSpan.FromSeconds(2));
     }

@@ -91,7 +91,7 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
             var started = _held.Values.Where(static held => held.HasStarted).Select(static held => held.Token.Value);
             var hello = new WorkerHello(
                 "default", World.Queues, "simulated", "1", TtlMs, _sessionId, [.. _held.Keys], [.. started]);
-            var session = await world.Runtime.OpenWorkerSessionAsync("worker", hello, this);
+            var session = await world.Runtime.Workers.OpenWorkerSessionAsync("worker", hello, this);
             Assert.Equal(life, _life);
             Welcome(session);
         }
