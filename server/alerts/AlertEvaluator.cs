@@ -596,7 +596,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     private async Task<AlertCause> ExplainNoWorkerAsync(QueueView queue)
     {
-        var worker = await JobLookup.GetWorkerNameAsync(node, queue.LastSessionNumber);
+        var worker = await JobMessageBuilder.GetWorkerNameAsync(node, queue.LastSessionNumber);
         return new AlertCause((worker.Length == 0 ? "" : $" The last worker was '{worker}'.")
             + _tokenExpiryAlerts.DescribeExpiredWorkerToken(GetNamespaceName(queue.NamespaceNumber), queue.Name));
     }

@@ -82,7 +82,7 @@ internal sealed class FailedJobSampler(Replica node)
     private AlertCause CreateAlertCause(FoundJob job)
     {
         var untilMs = job.IsUnfinished
-            ? node.Host.Read(engine => JobLookup.EstimateFinalAttemptAtMs(
+            ? node.Host.Read(engine => JobMessageBuilder.EstimateFinalAttemptAtMs(
                 engine, job.Job.Seq, job.UnfinishedRun,
                 engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber)))
             : 0;

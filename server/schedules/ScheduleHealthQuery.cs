@@ -138,8 +138,8 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
         }
 
         var outcomes = await node.RecordReader.ReadOutcomesAsync([lastSuccess.RunSeq, failed.RunSeq]);
-        var (_, before) = await JobLookup.FindWorkerAsync(node, outcomes[0].Session);
-        var (_, after) = await JobLookup.FindWorkerAsync(node, outcomes[1].Session);
+        var (_, before) = await JobMessageBuilder.FindWorkerAsync(node, outcomes[0].Session);
+        var (_, after) = await JobMessageBuilder.FindWorkerAsync(node, outcomes[1].Session);
         if (before.Length > 0 && after.Length > 0 && before != after)
         {
             row.Changes.Add($"workers {before} → {after}");

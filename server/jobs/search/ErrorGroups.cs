@@ -70,7 +70,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
         {
             group.FinalAttemptMs = Math.Max(
                 group.FinalAttemptMs,
-                node.Host.Read(engine => JobLookup.EstimateFinalAttemptAtMs(
+                node.Host.Read(engine => JobMessageBuilder.EstimateFinalAttemptAtMs(
                     engine, job.Job.Seq, job.UnfinishedRun,
                     engine.Queues.GetEffectivePolicy(job.Job, job.UnfinishedRun.QueueNumber))));
         }

@@ -121,7 +121,7 @@ internal sealed class JobSearch
     {
         if (!_workerNameBySession.TryGetValue(session, out var name))
         {
-            _workerNameBySession[session] = name = await JobLookup.GetWorkerNameAsync(_node, session);
+            _workerNameBySession[session] = name = await JobMessageBuilder.GetWorkerNameAsync(_node, session);
         }
 
         return name;

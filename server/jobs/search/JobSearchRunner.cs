@@ -133,7 +133,7 @@ internal sealed class JobSearchRunner(Replica node)
             live.QueueSettings = PolicyMapper.ToJobQueueSettings(in queue);
             live.Error = found.ErrorOrResultText;
             live.Prefetched = PrefetchedJobs.IsPrefetched(node, found.UnfinishedRun);
-            live.HasChildren = JobLookup.HasChildren(node, found.Job.Seq);
+            live.HasChildren = JobMessageBuilder.HasChildren(node, found.Job.Seq);
             if (found.LastFailedAttempt.Session != 0)
             {
                 live.History.Add(mapper.ToMessage(
@@ -144,7 +144,7 @@ internal sealed class JobSearchRunner(Replica node)
             return live;
         }
 
-        var ended = JobLookup.MapFinishedJob(node, mapper, found.Job, queue.Name, found.Outcome);
+        var ended = JobMessageBuilder.MapFinishedJob(node, mapper, found.Job, queue.Name, found.Outcome);
         ended.Worker = await search.GetWorkerNameAsync(found.Outcome.Session);
         return ended;
     }
