@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Sched.Sdk;
 using static Sched.Dashboard.ScheduleForm;
 
 namespace Sched.Dashboard;

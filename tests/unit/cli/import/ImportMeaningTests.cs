@@ -1,4 +1,3 @@
-using Sched.Cli.Import;
 using Sched.Tests.Wording;
 using Xunit;
 
