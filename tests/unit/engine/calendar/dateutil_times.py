@@ -4,12 +4,13 @@ An input line is "DTSTART RULE LAST_YEAR". Its answer is "TIMES|CASE|CORRECTED":
 the rule belongs to, and the times that Sched must have. Without a case, those are dateutil's times.
 """
 
+# ruff: noqa: DTZ001, DTZ007 - RRULEs have local times without a zone.
 import datetime
 import itertools
 import sys
 from collections.abc import Iterable, Iterator
 
-from dateutil.rrule import rrulestr
+from dateutil.rrule import rrulestr  # type: ignore[import-untyped]
 
 Parts = dict[str, str]
 WEEKDAYS = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"]
