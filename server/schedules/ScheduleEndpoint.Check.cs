@@ -5,9 +5,33 @@ using ScheduleSpec = Sched.V1.ScheduleSpec;
 
 namespace Sched.Server.Schedules;
 
-/// <content>The RPC that checks whether a schedule will run.</content>
+/// <content>The RPCs that check whether and when a schedule will run.</content>
 internal sealed partial class ScheduleEndpoint
 {
+    public override Task<SchedulePreview> PreviewSchedule(PreviewScheduleRequest request, ServerCallContext context) =>
+        node.Scheduler.RunAsync(async () =>
+        {
+            var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
+            var schedule = new ScheduleSpec { Name = request.Name, Times = request.Times, Policy = request.Policy };
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
+            node.Host.Read(engine => RequestDefaults.GetNamespaceId(engine, ns));
+            var minIntervalMs = node.Host.Read(engine => engine.Namespaces.GetMinScheduleIntervalMs(ns));
+            var (calendarOf, calendarName) = (CreateCalendarLookup(ns), schedule.Times?.Calendar ?? "");
+            var converter = new ScheduleRequestConverter(
+                epoch, ns, node.TimeZones, Caller.FromContext(context), minIntervalMs, calendarOf);
+            var mapper = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs);
+            var (next, description) = await RunCalendarQueryAsync(() =>
+            {
+                var (definition, calendar) = (converter.ConvertForPreview(schedule), calendarOf(calendarName));
+                ThrowIf(calendar is null && calendarName.Length > 0
+                    ? FromResultCode(Engine.ResultCode.CalendarNotFound, calendarName)
+                    : null);
+                return mapper.PreviewOccurrences(definition, calendar);
+            });
+            return new SchedulePreview { Description = description, Next = { next } };
+        });
+
     public override Task<ScheduleCheck> CheckSchedule(GetScheduleRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {

@@ -12,10 +12,6 @@ namespace Sched.Server.Schedules;
 /// <summary>Manually started runs: triggers and backfills.</summary>
 internal sealed partial class ScheduleEndpoint
 {
-    // The maximum length of an operation ID, chosen so that "SCHEDULE/backfill-ID" is a valid name even for the longest
-    // schedule name.
-    private const int MaxOperationIdChars = 18;
-
     private readonly JobLookup _jobLookup = new(node);
 
     private async Task<SubmitJobResponse> TriggerAsync(
@@ -28,7 +24,7 @@ internal sealed partial class ScheduleEndpoint
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var (_, revision, queue) =
             await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), ns, request.Name, canRun: true);
-        var id = $"{request.Name}/trigger-{request.OperationId}";
+        var id = NameOperation(request.Name, "trigger", request.OperationId);
         var payload = request.HasPayload ? request.Payload.ToByteArray() : null;
         var job = new NewJob
         {
@@ -125,7 +121,7 @@ internal sealed partial class ScheduleEndpoint
 
         var caller = Caller.FromContext(context);
         var (_, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, ns, request.Name, canRun: true);
-        var name = $"{request.Name}/backfill-{request.OperationId}";
+        var name = NameOperation(request.Name, "backfill", request.OperationId);
         var requests = new ScheduleRequestConverter(epoch, ns, node.TimeZones, caller);
         var spec = requests.CreateBackfillSpec(in revision, name, request);
         ThrowIf(_scheduleLookup.FindScheduleView(ns, name)?.ContentHash == spec.Job.ContentHash
@@ -143,7 +139,14 @@ internal sealed partial class ScheduleEndpoint
         return new BackfillScheduleResponse { Name = name };
     }
 
-    private static ApiError? ValidateOperationId(string id) => id.Length > MaxOperationIdChars
-        ? InvalidField("operation_id", $"it is longer than {MaxOperationIdChars} characters.")
-        : FieldValidator.ValidateId("operation_id", id);
+    private static ApiError? ValidateOperationId(string id) => FieldValidator.ValidateId("operation_id", id);
+
+    // The ID of a triggered run, or the name of a backfill. An operation ID that would make it too long is hashed.
+    private static string NameOperation(string schedule, string kind, string id)
+    {
+        var name = $"{schedule}/{kind}-{id}";
+        return name.EnumerateRunes().Count() <= Engine.Limits.MaxJobIdChars
+            ? name
+            : $"{schedule}/{kind}-{ContentHash.HashBytes(Encoding.UTF8.GetBytes(id)):x16}";
+    }
 }

@@ -79,6 +79,12 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var mapper = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs);
+            var update = query.UsesIndex ? _scheduleLookup.GetIndex(ns).UpdateAsync() : Task.CompletedTask;
+            if (!update.IsCompletedSuccessfully)
+            {
+                await caller.Seat.WaitWithoutSeatAsync(update);
+            }
+
             var page = await _scheduleLookup.ListPageAsync(
                 ns, query, (int)Math.Min(from.PrimaryPosition, int.MaxValue), pageSize, mapper);
             page.Revision = index;
@@ -208,6 +214,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 });
         }
 
+        await SetPausedAsync(request, specs, results, isSet: rejections is not null, context);
         return new ChangeSchedulesResponse { Results = { results } };
     }
 
@@ -407,9 +414,11 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// </summary>
     /// <param name="canRun">Whether the change can cause a schedule's current definition to run.</param>
     /// <param name="set">If not null, a schedule is changed only while it is in this set.</param>
+    /// <param name="isObsolete">Omits a schedule just before a proposal.</param>
     private async Task ProposeWithRetriesAsync(
         ScheduleResult[] results, List<int> positions, string ns, Func<int, string> nameOf,
-        ServerCallContext context, bool canRun, Func<List<int>, Command> command, string? set = null)
+        ServerCallContext context, bool canRun, Func<List<int>, Command> command, string? set = null,
+        Predicate<int>? isObsolete = null)
     {
         var caller = Caller.FromContext(context);
         for (var attempt = 1; positions.Count > 0;)
@@ -428,6 +437,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 }
             }
 
+            positions.RemoveAll(isObsolete ?? (static _ => false));
             if (positions.Count == 0)
             {
                 break;

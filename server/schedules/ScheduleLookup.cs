@@ -23,7 +23,26 @@ internal sealed class ScheduleLookup(Replica node)
     private const int SchedulesPerRead = 16;
     private const int MaxPageBytes = 1 << 20;
 
+    private readonly Dictionary<string, ScheduleIndex> _indexByNamespace = new(StringComparer.Ordinal);
+
     public ScheduleGrouper Grouper { get; } = new(node);
+
+    /// <summary>A namespace's index, which is empty until its first update.</summary>
+    public ScheduleIndex GetIndex(string ns)
+    {
+        if (!_indexByNamespace.TryGetValue(ns, out var index))
+        {
+            var existing = node.Host.Read(static engine => engine.Namespaces.Names);
+            foreach (var deleted in _indexByNamespace.Keys.Except(existing).ToArray())
+            {
+                _indexByNamespace.Remove(deleted);
+            }
+
+            _indexByNamespace.Add(ns, index = new ScheduleIndex(node, ns));
+        }
+
+        return index;
+    }
 
     /// <summary>Returns null when there is no such schedule.</summary>
     public ScheduleView? FindScheduleView(string ns, string name) => node.Host.Read(engine =>
@@ -156,6 +175,7 @@ internal sealed class ScheduleLookup(Replica node)
 
     /// <summary>
     /// Reads a page of schedules. The work per page is bounded, so a page may be short even though more results follow.
+    /// If the query uses the index, update that first.
     /// </summary>
     public async Task<ListSchedulesResponse> ListPageAsync(
         string ns, ScheduleQuery query, int from, int pageSize, ScheduleMapper mapper)
@@ -187,7 +207,7 @@ internal sealed class ScheduleLookup(Replica node)
             bytes += schedules.Sum(static schedule => schedule.CalculateSize());
             await node.Scheduler.YieldAsync();
         }
-        while (next != 0 && next - from < MaxTableSlotsPerPage && read < MaxSchedulesPerScan
+        while (next != 0 && (query.UsesIndex || next - from < MaxTableSlotsPerPage) && read < MaxSchedulesPerScan
             && page.Schedules.Count < pageSize && bytes < MaxPageBytes);
 
         page.NextPageToken = next == 0 ? "" : new SearchCursor(0, next).ToPageToken();
@@ -196,10 +216,30 @@ internal sealed class ScheduleLookup(Replica node)
         (List<ScheduleView> Views, int Next) ListViews(int start, int maxListed)
         {
             var listed = new List<ScheduleView>();
-            return (listed, node.Host.Read(engine => engine.Schedules.List(
-                RequestDefaults.GetNamespaceId(engine, ns), query.StateFilter, start, TableSlotsPerLock, listed,
-                maxListed)));
+            return (listed, query.UsesIndex
+                ? ListIndexedViews(ns, query, start, listed, maxListed)
+                : node.Host.Read(engine => engine.Schedules.List(
+                    RequestDefaults.GetNamespaceId(engine, ns), query.StateFilter, start, TableSlotsPerLock, listed,
+                    maxListed)));
         }
+    }
+
+    // Like ScheduleQueries.List, but visits only the slots that the index returns.
+    private int ListIndexedViews(string ns, ScheduleQuery query, int start, List<ScheduleView> into, int maxListed)
+    {
+        var visited = 0;
+        foreach (var slot in GetIndex(ns).FindSlots(query.NamePrefix, query.IndexTerms, start))
+        {
+            if (into.Count == maxListed || visited++ == MaxSchedulesPerScan)
+            {
+                return slot;
+            }
+
+            node.Host.Read(engine => engine.Schedules.List(
+                RequestDefaults.GetNamespaceId(engine, ns), query.StateFilter, slot, maxScanned: 1, into));
+        }
+
+        return 0;
     }
 
     private async Task<(int Position, CorruptRecordException Error)?> FindCorruptScheduleAsync(List<ScheduleView> views)

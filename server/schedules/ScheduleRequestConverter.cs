@@ -61,6 +61,7 @@ internal sealed class ScheduleRequestConverter(
 
         var error = ValidateName($"{field}.name", schedule.Name)
             | versionError
+            | (put.Resume && schedule.Paused ? ApiErrors.InvalidField($"{field}.paused", "it excludes resume.") : null)
             | FieldValidator.ValidateMap($"{field}.labels", schedule.Labels)
             | ScheduleSetRules.ValidateLabels($"{field}.labels", schedule)
             | FieldValidator.ValidateKey($"{field}.set", schedule.Set)
@@ -99,6 +100,17 @@ internal sealed class ScheduleRequestConverter(
         }
 
         return error;
+    }
+
+    /// <summary>Returns the definition that a put would store, for a schedule that needs no name and no job.</summary>
+    /// <exception cref="Grpc.Core.RpcException">The times or the policy are invalid.</exception>
+    public ReadOnlyMemory<byte> ConvertForPreview(ScheduleSpec schedule)
+    {
+        ApiErrors.ThrowIf((schedule.Name.Length == 0 ? null : ValidateName("name", schedule.Name))
+            | ValidatePolicy("policy", schedule.Policy)
+            | ValidateUnusedOptions("schedule", schedule)
+            | _timesValidator.Validate("times", schedule));
+        return SerializeDefinition(schedule, ScheduleTimesCompiler.GetQualifiedName(ns, schedule.Name));
     }
 
     /// <summary>

@@ -127,6 +127,7 @@ internal sealed class NoisyRequests(NoisyState state)
             new PutSchedulesRequest { Schedules = { ScheduleNames.Select(CreateMaskedPut) } },
         ],
         "GetSchedule" or "CheckSchedule" => [new GetScheduleRequest { Name = "schedule0" }],
+        "PreviewSchedule" => [new PreviewScheduleRequest { Times = CreateRulePut("rule").Schedule.Times }],
         "ListSchedules" => [new ListSchedulesRequest { PageSize = Count, Contains = "absent" }],
         "ListScheduleGroups" => [new ListScheduleGroupsRequest()],
         "GetScheduleHealth" => [new GetScheduleHealthRequest()],

@@ -91,6 +91,29 @@ public sealed class ScheduleQueries
         return end < _schedules.SlotCount ? end : 0;
     }
 
+    /// <summary>Lists schedules that were put after a sequence number, from one small group of slots.</summary>
+    /// <returns>The position to continue from; 0 at the end.</returns>
+    public int ListPutAfter(uint ns, long seq, int fromSlot, List<(int Slot, long Revision)> into)
+    {
+        var start = _schedules.NewestRevisions.FindSlotNewerThan(seq, fromSlot);
+        if (start < 0)
+        {
+            return 0;
+        }
+
+        var end = start + NewestRevisions.SlotsPerGroup;
+        foreach (var slot in _schedules.ListUsedSlots(start, end))
+        {
+            ref readonly var row = ref _schedules.PeekRow(slot);
+            if (row.NamespaceId == ns && row.Revision > seq)
+            {
+                into.Add((slot, row.Revision));
+            }
+        }
+
+        return end;
+    }
+
     /// <summary>Like <see cref="ListRefs"/>, but with each schedule's state. It allocates nothing either.</summary>
     /// <returns>The position to continue from; 0 at the end.</returns>
     public int ListSummaries(uint ns, int fromSlot, int maxScanned, List<ScheduleSummary> into)

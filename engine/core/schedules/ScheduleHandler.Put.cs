@@ -197,6 +197,7 @@ internal sealed partial class ScheduleHandler
         queues.GetNamespace(queue.NamespaceNumber).ScheduleBytes += spec.QuotaBytes - row.DefinitionBytes;
         row.DefinitionBytes = spec.QuotaBytes;
         row.Revision = revision;
+        schedules.NewestRevisions.Record(slot, revision);
         row.ContentHash = spec.Job.ContentHash;
         row.NamespaceId = queue.NamespaceNumber;
         row.Priority = job.Priority;

@@ -43,6 +43,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     public FiredRanges FiredRanges { get; }
     public CalendarTable Calendars { get; } = new();
     public OrphanRuns OrphanRuns { get; } = new();
+    public NewestRevisions NewestRevisions { get; } = new();
 
     public int Count => _rows.Count;
     public int SlotCount => _rows.SlotCount;
@@ -291,6 +292,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         ref readonly var row = ref _rows.GetReadOnly(slot);
         _slotById.Add(slot);
         _slotByNameHash.Add(row.NameHash, slot);
+        NewestRevisions.Record(slot, row.Revision);
         foreach (var record in (ReadOnlySpan<long>)[row.Revision, row.FirstArmed.RunSeq, row.SecondArmed.RunSeq])
         {
             if (record != 0)

@@ -7,8 +7,8 @@ namespace Sched.Server.Schedules;
 /// <summary>The rules of ApplyScheduleSet that depend only on the request and on one existing schedule.</summary>
 internal static class ScheduleSetRules
 {
-    // In a label filter, this key selects by the schedule's set. It is not stored as a label.
-    private const string SetLabelFilterKey = "sched/set";
+    /// <summary>In a label filter, this key selects by the schedule's set. It is not stored as a label.</summary>
+    public const string SetLabelFilterKey = "sched/set";
 
     // Another application's schedule is invisible, so a conflict with it is reported as SCHEDULE_NOT_FOUND.
     private static readonly ErrorReason[] RetryableErrorReasons =
@@ -64,7 +64,7 @@ internal static class ScheduleSetRules
             return null;
         }
 
-        // A put never pauses a schedule, so the file would be reported as applied while the schedule keeps running.
+        // A set never pauses a schedule, so the file would be reported as applied while the schedule keeps running.
         if (isFile && declared.Paused && stored.State == ScheduleState.Active)
         {
             return new ApiError(

@@ -76,6 +76,7 @@ internal static class HttpExamples
              "overlap": "allow-all", "job": {"type": "report", "retry": {"max_attempts": 3}}, "labels": {"team": "a"}}}
             """),
         ("GetSchedule", """{"namespace": "shop", "name": "report"}"""),
+        ("PreviewSchedule", """{"namespace": "shop", "cron": "30 2 * * *", "time_zone": "Europe/Berlin"}"""),
         ("ListSchedules", """{"namespace": "shop", "labels": {"team": "a"}}"""),
         ("ListScheduleGroups", """{"namespace": "shop"}"""),
         ("CheckSchedule", """{"namespace": "shop", "name": "report"}"""),

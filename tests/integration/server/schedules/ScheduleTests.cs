@@ -146,7 +146,7 @@ public sealed class ScheduleTests(OneNode shared)
     [Fact]
     public async Task The_longest_names_are_accepted_by_every_call()
     {
-        var (name, operation) = (new string('n', 100), new string('o', 18));
+        var (name, operation) = (new string('n', 100), new string('o', 128));
         await _api.PutOneAsync(new PutSchedule { Schedule = Daily(name) });
 
         var job = await _api.TriggerAsync(name, operation);

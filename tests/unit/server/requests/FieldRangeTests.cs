@@ -42,6 +42,7 @@ public sealed class FieldRangeTests : IAsyncDisposable
         ["PauseKeyRequest"] = """{"queue": "q", "key": "k"}""",
         ["PauseQueueRequest"] = """{"name": "q"}""",
         ["PollJobsRequest"] = """{"namespace": "none", "queue": "q"}""",
+        ["PreviewScheduleRequest"] = """{"times": {"cron": ["0 0 1 1 *"]}}""",
         ["PutKeyOverrideRequest"] = """{"queue": "q", "key": "k"}""",
         ["PutNamespaceRequest"] = """{"name": "other"}""",
         ["PutQueueRequest"] = """{"name": "q"}""",

@@ -12,6 +12,7 @@ internal sealed class ScheduleQuery
     private readonly MapField<string, string> _requiredLabels;
     private readonly string _searchText;
     private readonly string _jobType;
+    private readonly byte[] _key;
     private readonly HashSet<string> _excludedJobTypes;
 
     public ScheduleQuery(ListSchedulesRequest request)
@@ -19,10 +20,15 @@ internal sealed class ScheduleQuery
         var excluded = request.ExcludeTypes;
         ApiErrors.ThrowIf(FieldValidator.ValidateKey("contains", request.Contains)
             | FieldValidator.ValidateKey("type", request.Type)
+            | FieldValidator.ValidateKey("key", request.Key)
+            | FieldValidator.ValidateKey("name_prefix", request.NamePrefix)
             | (excluded.Count <= ScheduleGrouper.MaxGroups ? null : ApiErrors.InvalidField(
                 "exclude_types", $"it has {excluded.Count} types; the limit is {ScheduleGrouper.MaxGroups}.")));
         (_jobType, _excludedJobTypes) = (request.Type, [.. excluded]);
         (_requiredLabels, _searchText) = (request.Labels, request.Contains);
+        (_key, NamePrefix) = (Encoding.UTF8.GetBytes(request.Key), request.NamePrefix);
+        IndexTerms = ScheduleIndex.GetTerms(
+            _key, request.Labels.Where(static label => label.Key != ScheduleSetRules.SetLabelFilterKey));
         StateFilter = (request.Late ? ScheduleFilter.Late : ScheduleFilter.All)
             | (request.Failed ? ScheduleFilter.Failed : ScheduleFilter.All);
     }
@@ -31,6 +37,14 @@ internal sealed class ScheduleQuery
     /// The part of the filter that the engine can evaluate, so non-matching schedules need not be read.
     /// </summary>
     public ScheduleFilter StateFilter { get; }
+
+    public string NamePrefix { get; }
+
+    /// <summary>See <see cref="ScheduleIndex.GetTerms"/>.</summary>
+    public ulong[] IndexTerms { get; }
+
+    /// <summary>Whether <see cref="ScheduleIndex"/> can narrow the search.</summary>
+    public bool UsesIndex => NamePrefix.Length > 0 || IndexTerms.Length > 0;
 
     /// <summary>Whether a schedule is visible to the caller.</summary>
     public required Func<JobRecord, bool> CanSeeSchedule { get; init; }
@@ -47,7 +61,9 @@ internal sealed class ScheduleQuery
     /// <param name="revision">The schedule's current revision record.</param>
     public bool Matches(in JobRecord revision)
     {
-        if (!CanSeeSchedule(revision))
+        var name = Encoding.UTF8.GetString(revision.Id.Span);
+        if (!CanSeeSchedule(revision) || !name.StartsWith(NamePrefix, StringComparison.Ordinal)
+            || (_key.Length > 0 && !revision.Spec.Key.Span.SequenceEqual(_key)))
         {
             return false;
         }
@@ -59,7 +75,7 @@ internal sealed class ScheduleQuery
 
         var spec = ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span);
         return ScheduleSetRules.MatchesLabels(spec, _requiredLabels)
-            && (ContainsSearchText(Encoding.UTF8.GetString(revision.Id.Span))
+            && (ContainsSearchText(name)
                 || ContainsSearchText(spec.Set)
                 || spec.Labels.Values.Any(ContainsSearchText));
     }
