@@ -30,6 +30,8 @@
   items:
     - name: Recurring jobs
       href: recurring-jobs.md
+    - name: A schedule per customer
+      href: customer-schedules.md
     - name: Time zones, DST and holidays
       href: time-zones.md
     - name: Schedules as code

@@ -29,6 +29,12 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
 
     public Dictionary<string, string> Variables { get; init; } = [];
 
+    public string Cron { get; init; } = "";
+
+    public string? Key { get; init; }
+
+    public bool? Paused { get; init; }
+
     public bool Commits { get; init; }
 
     public bool Force { get; init; }
@@ -140,6 +146,9 @@ internal sealed class Driver(
         "resumeKey" => await DoneAsync(jobs.Keys.ResumeAsync(Client, request.Name)),
         "getKey" => Describe(await jobs.Keys.GetAsync(Client, request.Name)),
         "listKeys" => new { Results = await jobs.Keys.ListAsync(Client).Select(static each => each.Key).ToListAsync() },
+        "putSchedule" or "getSchedule" or "listSchedules" or "previewSchedule" or "pauseSchedule" or "resumeSchedule"
+            or "triggerSchedule" or "backfillSchedule" or "deleteSchedule" =>
+            await new CustomerSchedules(jobs).RunAsync(request),
         "diamond" => await DiamondAsync(request.Id),
         "ocr" => await OcrHandler.SubmitAsync(jobs, request.Name),
         "steps" => await RunToEndAsync(new Stepped(), request.Id),

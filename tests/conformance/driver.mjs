@@ -407,6 +407,35 @@ const operations = {
     for await (const { key } of sched.keys.list(queue)) results.push(key);
     return { results };
   },
+  async putSchedule({ name, job, cron, paused }) {
+    const prepared = definitions[job.type].prepare(job.payload, { key: job.key });
+    await sched.putSchedule(name, prepared, { cron, timeZone: "Asia/Tokyo", paused });
+    return {};
+  },
+  async getSchedule({ name }) {
+    const { state, description, next, recentRuns } = await sched.getSchedule(name);
+    const value = recentRuns.filter((run) => run.state === "SUCCEEDED").length;
+    return { state, value, results: [description, ...next.map((each) => each.local)] };
+  },
+  async listSchedules({ key, name }) {
+    const results = [];
+    for await (const each of sched.listSchedules({ key, namePrefix: name })) results.push(each.name);
+    return { results };
+  },
+  async previewSchedule({ cron }) {
+    const { description, next } = await sched.previewSchedule({ cron, timeZone: "Asia/Tokyo" });
+    return { results: [description, ...next.map((each) => each.local)] };
+  },
+  pauseSchedule: ({ name }) => sched.pauseSchedule(name).then(() => ({})),
+  resumeSchedule: ({ name }) => sched.resumeSchedule(name).then(() => ({})),
+  deleteSchedule: ({ name }) => sched.deleteSchedule(name).then(() => ({})),
+  async triggerSchedule({ name, id }) {
+    const run = await sched.triggerSchedule(name, { operationId: id });
+    return { id: run.id, duplicate: run.duplicate };
+  },
+  async backfillSchedule({ name, names: [start, end], id }) {
+    return { id: await sched.backfillSchedule(name, start, end, { operationId: id }) };
+  },
   async diamond({ id }) {
     const a = await definitions.add.submit({ a: 1, b: 2 }, { id: `${id}-a` });
     const [b, c, d] = ["b", "c", "d"].map((name) => `${id}-${name}`);

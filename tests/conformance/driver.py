@@ -504,6 +504,33 @@ async def run(request):
             return {"value": key.effective_limits["weight"], "results": [pause.source for pause in key.pauses]}
         case {"op": "listKeys"}:
             return {"results": [each.key async for each in sched.keys.list(CLIENT)]}
+        case {"op": "putSchedule", "name": name, "job": job, "cron": cron}:
+            prepared = prepare(job).using(key=job.get("key"))
+            await sched.put_schedule(name, prepared, cron=cron, time_zone="Asia/Tokyo", paused=request.get("paused"))
+            return {}
+        case {"op": "getSchedule", "name": name}:
+            schedule = await sched.get_schedule(name)
+            results = [schedule.description, *(each.local.isoformat() for each in schedule.next)]
+            value = sum(run.state == "SUCCEEDED" for run in schedule.recent_runs)
+            return {"state": schedule.state, "value": value, "results": results}
+        case {"op": "listSchedules"}:
+            listed = sched.list_schedules(key=request.get("key"), name_prefix=request.get("name"))
+            return {"results": [each.name async for each in listed]}
+        case {"op": "previewSchedule", "cron": cron}:
+            preview = await sched.preview_schedule(cron=cron, time_zone="Asia/Tokyo")
+            return {"results": [preview.description, *(each.local.isoformat() for each in preview.next)]}
+        case {"op": "pauseSchedule", "name": name}:
+            return await sched.pause_schedule(name) or {}
+        case {"op": "resumeSchedule", "name": name}:
+            return await sched.resume_schedule(name) or {}
+        case {"op": "deleteSchedule", "name": name}:
+            await sched.delete_schedule(name)
+            return {}
+        case {"op": "triggerSchedule", "name": name, "id": id}:
+            run = await sched.trigger_schedule(name, operation_id=id)
+            return {"id": run.id, "duplicate": run.duplicate}
+        case {"op": "backfillSchedule", "name": name, "names": [start, end], "id": id}:
+            return {"id": await sched.backfill_schedule(name, start, end, operation_id=id)}
         case {"op": "diamond", "id": id}:
             return await diamond(id)
         case {"op": "ocr", "name": queue}:

@@ -63,6 +63,11 @@ internal sealed partial class JobService(
             _running = DeclareOrderingAsync(_stop.Token);
         }
 
+        if (!RunsWorker && catalog.Entries.FirstOrDefault(static entry => entry.Times is not null) is { } scheduled)
+        {
+            Log.SchedulesNotApplied(_log, scheduled.Kind.Type);
+        }
+
         return Task.CompletedTask;
     }
 
@@ -214,5 +219,10 @@ internal sealed partial class JobService(
     {
         [LoggerMessage(1, LogLevel.Warning, "{What} failed and will be retried in {Seconds} s: {Why}")]
         public static partial void Failed(ILogger logger, string what, double seconds, string why);
+
+        [LoggerMessage(2, LogLevel.Information,
+            "RunWorker is false, so this process does not apply its declared schedules, such as '{Name}'. A worker "
+            + "must declare them too.")]
+        public static partial void SchedulesNotApplied(ILogger logger, string name);
     }
 }

@@ -233,6 +233,46 @@ public sealed class SchedTest : IAsyncDisposable
     /// <exception cref="SchedAssertionException">A job matches.</exception>
     public Task AssertNotEnqueuedAsync<T>(Func<T, bool>? match = null) => AssertCountAsync(0, match);
 
+    /// <summary>Asserts that a schedule exists, whether it was declared, put or committed to the outbox.</summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <returns>The schedule, for further assertions, for example on its state and its next fire times.</returns>
+    /// <exception cref="SchedAssertionException">There is no such schedule.</exception>
+    public async Task<ScheduleInfo> AssertScheduledAsync(string name)
+    {
+        var names = await ListScheduleNamesAsync();
+        return names.Contains(name)
+            ? await _client.Schedules.GetAsync(name)
+            : throw new SchedAssertionException(
+                $"There is no schedule '{name}'. The schedules are [{string.Join(", ", names.Take(20))}].", []);
+    }
+
+    /// <summary>Asserts that a schedule exists, and that it runs a message of this type.</summary>
+    /// <typeparam name="T">The message type.</typeparam>
+    /// <param name="name">The schedule's name.</param>
+    /// <returns>The schedule and its message.</returns>
+    /// <exception cref="SchedAssertionException">There is no such schedule, or it runs another type.</exception>
+    public async Task<ScheduledJob<T>> AssertScheduledAsync<T>(string name)
+    {
+        var schedule = await AssertScheduledAsync(name);
+        var (job, type) = (schedule.Request.Job, Services.GetRequiredService<JobKinds>().Of(typeof(T)).Type);
+        var messageType = (JsonTypeInfo<T>)Services.GetRequiredService<SchedOptions>().Json.GetTypeInfo(typeof(T));
+        return job.Type == type
+            ? new ScheduledJob<T>(JsonSerializer.Deserialize(job.Payload.Span, messageType)!, schedule)
+            : throw new SchedAssertionException($"The schedule '{name}' runs '{job.Type}', not '{type}'.", []);
+    }
+
+    /// <summary>Asserts that a schedule does not exist.</summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <returns>A task that completes when the assertion has passed.</returns>
+    /// <exception cref="SchedAssertionException">The schedule exists, even if it is paused.</exception>
+    public async Task AssertNotScheduledAsync(string name)
+    {
+        if ((await ListScheduleNamesAsync()).Contains(name))
+        {
+            throw new SchedAssertionException($"The schedule '{name}' exists.", []);
+        }
+    }
+
     /// <summary>Stops the application and the node.</summary>
     /// <returns>A task that completes when both have stopped.</returns>
     public async ValueTask DisposeAsync()
@@ -357,6 +397,15 @@ public sealed class SchedTest : IAsyncDisposable
         return matches.Length == expected ? matches : throw new SchedAssertionException(
             $"Expected {expected} matching {typeof(T).Name} jobs, but found {matches.Length} among {jobs.Count}.",
             [.. jobs.Select(static job => job.Job)]);
+    }
+
+    private async Task<List<string>> ListScheduleNamesAsync()
+    {
+        while (await RelayOutboxAsync())
+        {
+        }
+
+        return await _client.Schedules.ListAsync().Select(static schedule => schedule.Name).ToListAsync();
     }
 
     private async Task AssertNoDeadJobsAsync()

@@ -29,11 +29,25 @@ import {
   type SubmitOptions,
 } from "./options.js";
 import { declaredQueue, type QueueOptions } from "./queue-options.js";
-import { declaredSchedule, type ScheduleOptions } from "./schedule-options.js";
+import type { ScheduleInfo, SchedulePreview } from "./schedule-info.js";
+import { type ScheduleOptions, scheduleSpec } from "./schedule-options.js";
 import { ScheduleSet } from "./schedule-set.js";
+import {
+  type BackfillOptions,
+  backfillSchedule,
+  changeSchedule,
+  type DeleteScheduleOptions,
+  getSchedule,
+  listSchedules,
+  type PauseScheduleOptions,
+  previewSchedule,
+  type ResumeScheduleOptions,
+  type ScheduleFilter,
+} from "./schedules.js";
 import { Submitter } from "./submitter.js";
 import { Transport } from "./transport.js";
 import { type TriggerOptions, trigger } from "./trigger.js";
+import { UnappliedDeclarations } from "./unapplied.js";
 import {
   type Duration,
   fields,
@@ -43,6 +57,7 @@ import {
   nonEmptyText,
   type Optional,
   type Schema,
+  type Time,
   text,
 } from "./validation.js";
 import type { WireDeclaredQueue, WireScheduleSpec, WireSubmitted } from "./wire.js";
@@ -99,6 +114,7 @@ export class Sched {
   readonly #services: DefinitionServices;
   readonly #name: string | undefined;
   readonly #logger: Logger;
+  readonly #unapplied: UnappliedDeclarations;
   readonly #handlers = new Map<string, Handler<unknown, unknown>>();
   readonly #definitions = new Map<string, JobDefinition<unknown, unknown>>();
   readonly #queues = new Set<string>();
@@ -120,12 +136,18 @@ export class Sched {
       getResult: "Use result().",
       "cancelJob remove": "Use cancel().",
       "requeueJob retry": "Use requeue().",
-      "cron every upsertJobScheduler": "Use schedule().",
+      "cron every": "Use schedule() to declare a schedule, or putSchedule() at run time.",
+      "addSchedule createSchedule setSchedule updateSchedule upsertSchedule upsertJobScheduler": "Use putSchedule().",
+      "describeSchedule getJobScheduler nextRuns scheduleHistory": "Use getSchedule(), with its next and recentRuns.",
+      "getSchedules getJobSchedulers": "Use listSchedules().",
+      "removeSchedule removeJobScheduler unschedule": "Use deleteSchedule().",
+      unpauseSchedule: "Use resumeSchedule().",
+      runSchedule: "Use triggerSchedule().",
+      "explainSchedule validateSchedule": "Use previewSchedule().",
       "run start work": "Use runWorker().",
       worker: "Use startWorker().",
       "close connect disconnect": "A client connects at first use, and needs no closing.",
-      "list listJobs getJobs getSchedule pauseSchedule resumeSchedule deleteSchedule":
-        "Send the request with call(method, path); see docs/reference/http-routes.md.",
+      "list listJobs getJobs": "Send the request with call(method, path); see docs/reference/http-routes.md.",
     });
   }
 
@@ -149,6 +171,7 @@ export class Sched {
     this.keys = new Keys(this.#transport);
     this.#name = name;
     this.#logger = guarded(logger);
+    this.#unapplied = new UnappliedDeclarations(this.#logger);
     this.#transport.client = { handlers: this.#handlers, middleware: this.#runMiddleware, logger: this.#logger };
   }
 
@@ -193,7 +216,7 @@ export class Sched {
 
   /**
    * Adds middleware that can change or reject each submitted job. Middleware runs in the order in which it was added.
-   * It is not called for children, follow-ups and schedule runs.
+   * It is called for the job of `putSchedule`, but not for children, follow-ups and schedule runs.
    *
    * @example
    * sched.onSubmit((job) => ({ ...job, key: job.key ?? currentTenant() }));
@@ -225,19 +248,82 @@ export class Sched {
     this.#declare("queue", this.#declaredQueues, queue);
     (options.runWorker === false ? this.#unservedQueues : this.#queues).add(name);
     if (queue.ordering) this.#transport.orderings.set(name, queue.ordering);
+    else if (Object.keys(queue.limits).length > 0) this.#unapplied.add(`the limits of the queue '${name}'`);
   }
 
   /**
    * Declares a schedule, which the client's workers apply when they start. `job` is a job definition, the result of
-   * its `prepare`, or a job type.
+   * its `prepare`, or a job type. A process without a worker only logs a warning: use `putSchedule` there.
    *
    * @throws {Error} The client has no `name`, the schedule is already declared, or a worker has started.
    * @example
    * sched.schedule("nightly-report", report, { cron: "30 2 * * *", timeZone: "Europe/Berlin" });
    */
   schedule(name: string, job: JobTemplate | string, options: ScheduleOptions): void {
-    const schedule = declaredSchedule(name, typeof job === "string" ? this.prepare(job) : job, options);
+    const schedule = scheduleSpec(name, typeof job === "string" ? this.prepare(job) : job, options);
     this.#declare("schedule", this.#schedules, schedule);
+    this.#unapplied.add(`the schedule '${name}'`);
+  }
+
+  /**
+   * Creates a schedule, or replaces its whole definition. It needs no worker, and is idempotent. `job` is as for
+   * `schedule`, and supplies the payload, the fairness key, the queue and the retries.
+   *
+   * @example
+   * await sched.putSchedule("digest-17", digest.prepare({ customer: 17 }, { key: "17" }), { cron: "0 8 * * *" });
+   */
+  async putSchedule(name: string, job: JobTemplate | string, options: ScheduleOptions): Promise<void> {
+    const template = typeof job === "string" ? this.prepare(job) : job;
+    const spec = scheduleSpec(name, template, options, this.#submitMiddleware);
+    const schedules = [options.paused === false ? { ...spec, resume: true } : spec];
+    await this.#transport.request("POST", "/v1/schedules", { body: { schedules } });
+  }
+
+  /** Reads a schedule, with its next and past runs. Throws `SchedError` with the reason `SCHEDULE_NOT_FOUND`. */
+  getSchedule(name: string): Promise<ScheduleInfo> {
+    return getSchedule(this.#transport, name);
+  }
+
+  /** Yields the matching schedules of all pages, in no particular order. Default: all schedules. */
+  listSchedules(filter: ScheduleFilter = {}): AsyncGenerator<ScheduleInfo, void> {
+    return listSchedules(this.#transport, filter);
+  }
+
+  /**
+   * Returns when a schedule would fire, and stores nothing. `name` matters only for `H` in a cron expression.
+   *
+   * @throws {SchedError} With the reason `INVALID_FIELD` or `NEVER_FIRES`, and a message that names the fix.
+   */
+  previewSchedule(options: ScheduleOptions, name?: string): Promise<SchedulePreview> {
+    return previewSchedule(this.#transport, options, name);
+  }
+
+  /** Stops starting a schedule's runs. Existing runs continue. */
+  async pauseSchedule(name: string, options: PauseScheduleOptions = {}): Promise<void> {
+    await changeSchedule(this.#transport, "pause", name, options);
+  }
+
+  /** Resumes a paused schedule. */
+  async resumeSchedule(name: string, options: ResumeScheduleOptions = {}): Promise<void> {
+    await changeSchedule(this.#transport, "resume", name, options);
+  }
+
+  /** Deletes a schedule and cancels its waiting runs. Returns whether it existed. */
+  deleteSchedule(name: string, options: DeleteScheduleOptions = {}): Promise<boolean> {
+    return changeSchedule(this.#transport, "delete", name, options);
+  }
+
+  /** Runs a schedule's job once, now, optionally with another payload. */
+  triggerSchedule(name: string, options: TriggerOptions = {}): Promise<JobHandle> {
+    return trigger(this.#transport, name, options);
+  }
+
+  /**
+   * Runs the occurrences from `from` until before `to`, even those that have run. Requires the role `operate`.
+   * Returns the name of the backfill, which is a schedule too.
+   */
+  backfillSchedule(name: string, from: Time, to: Time, options: BackfillOptions = {}): Promise<string> {
+    return backfillSchedule(this.#transport, name, from, to, options);
   }
 
   /** Submits a job of any type. If this client defines the type, the definition's options apply. */
@@ -296,7 +382,7 @@ export class Sched {
     return JobHandle.of(this.#transport, id).reschedule(options);
   }
 
-  /** Runs a schedule's job once, now, optionally with another payload. */
+  /** Short for `triggerSchedule`. */
   trigger(schedule: string, options: TriggerOptions = {}): Promise<JobHandle> {
     return trigger(this.#transport, schedule, options);
   }
@@ -380,6 +466,7 @@ export class Sched {
         ? undefined
         : new ScheduleSet(transport, logger, name, this.#schedules, this.#declaredQueues.values());
     this.#hasStartedWorker = true;
+    this.#unapplied.clear();
     if (!options.queues) this.#defaultQueues = settings.queues;
     return new Worker(
       { transport, logger, settings, handlers: this.#handlers, middleware: this.#runMiddleware },
@@ -389,9 +476,13 @@ export class Sched {
 
   #declare<T extends { name: string }>(kind: string, declared: Map<string, T>, item: T): void {
     const subject = `Cannot declare the ${kind} '${item.name}'`;
-    if (this.#name === undefined) throw new Error(`${subject}: name the application with new Sched({ name: "shop" }).`);
-    if (this.#hasStartedWorker) throw new Error(`${subject}: declare all ${kind}s before a worker starts.`);
-    if (declared.has(item.name)) throw new Error(`${subject} twice. Use another name.`);
+    const other = kind === "schedule" ? " At run time, use sched.putSchedule()." : "";
+    if (this.#name === undefined) {
+      throw new Error(`${subject}: name the application with new Sched({ name: "shop" }).${other}`);
+    }
+
+    if (this.#hasStartedWorker) throw new Error(`${subject}: declare all ${kind}s before a worker starts.${other}`);
+    if (declared.has(item.name)) throw new Error(`${subject} twice. Use another name.${other}`);
     declared.set(item.name, item);
   }
 }

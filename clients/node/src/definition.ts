@@ -64,7 +64,7 @@ export class JobDefinition<Payload, Result> {
       "add enqueue delay send": "Use submit().",
       "addBulk enqueueMany": "Use submitMany().",
       followUp: "Use prepare().",
-      "schedule cron": "Use sched.schedule().",
+      "schedule cron": "Use sched.putSchedule(name, job, options), or sched.schedule() to declare one at startup.",
     });
     describeJob = (definition, payload, options) => ({
       transport: definition.#services.transport,
@@ -148,7 +148,7 @@ export class JobDefinition<Payload, Result> {
     );
   }
 
-  /** Like `Sched.trigger`, but with this definition's types. The schedule must run this job type. */
+  /** Like `Sched.triggerSchedule`, but with this definition's types. The schedule must run this job type. */
   trigger(schedule: string, options: TriggerOptions<Payload> = {}): Promise<JobHandle<Result>> {
     return trigger(this.#services.transport, schedule, options, this.type);
   }

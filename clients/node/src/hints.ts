@@ -22,6 +22,8 @@ const OPTIONS: Record<string, string> = {
   onDead: "onFailure onError linkError",
   after: "dependsOn dependencies",
   labels: "tags",
+  namePrefix: "prefix",
+  operationId: "idempotencyKey id",
   cron: "pattern crontab repeat schedule",
   every: "interval",
   timeZone: "tz zone",

@@ -47,7 +47,22 @@ export type {
 } from "./options.js";
 export type { Pause, PauseSource } from "./pause.js";
 export type { QueueOptions, RateLimit } from "./queue-options.js";
+export type {
+  OccurrenceOutcome,
+  OccurrenceRecord,
+  ScheduleInfo,
+  SchedulePreview,
+  ScheduleState,
+  UpcomingOccurrence,
+} from "./schedule-info.js";
 export type { ScheduleOptions } from "./schedule-options.js";
+export type {
+  BackfillOptions,
+  DeleteScheduleOptions,
+  PauseScheduleOptions,
+  ResumeScheduleOptions,
+  ScheduleFilter,
+} from "./schedules.js";
 export type { TriggerOptions } from "./trigger.js";
 export type { Duration, Time } from "./validation.js";
 export type { AwaitedTarget, ChildOutcome, TargetStatus, WaitOutcome, WaitTarget, WaitTargets } from "./waits.js";

@@ -1,3 +1,4 @@
+import type { SubmitMiddleware } from "./middleware.js";
 import { type JobTemplate, template } from "./options.js";
 import {
   type Converter,
@@ -18,7 +19,7 @@ import {
   textMap,
   time,
 } from "./validation.js";
-import type { WireJobSpec, WireScheduleSpec } from "./wire.js";
+import type { WireScheduleSpec } from "./wire.js";
 
 type OneOrMany<T> = T | readonly T[];
 
@@ -82,7 +83,7 @@ export type ScheduleOptions = Optional<{
   catchUp: boolean;
   /** How long after its due time a run must have succeeded before an alert fires, 1 s to 1 year. */
   lateAfter: Duration;
-  /** Creates the schedule paused. Default: false. */
+  /** Pauses or resumes the schedule. In a declaration, it applies only to a new schedule. Default: no change. */
   paused: boolean;
   /** The schedule's own labels. */
   labels: Readonly<Record<string, string>>;
@@ -130,14 +131,25 @@ const scheduleOptions = message({
   runbook: text,
 } satisfies Schema<ScheduleOptions>);
 
-export function declaredSchedule(name: string, job: JobTemplate, options: ScheduleOptions): WireScheduleSpec {
-  nonEmptyText(name, "The schedule name");
-  const spec = template(job, "The second argument of sched.schedule(name, job, options)").toJSON() as WireJobSpec;
+/** Returns the options as the fields of the HTTP API. */
+export function scheduleFields(options: ScheduleOptions): Record<string, unknown> {
   const schedule = scheduleOptions(options, "options");
   if (options.manual && options.fixedDelay !== undefined) {
     throw new TypeError("options.manual and options.fixedDelay are mutually exclusive. Remove one.");
   }
 
+  return schedule;
+}
+
+export function scheduleSpec(
+  name: string,
+  job: JobTemplate,
+  options: ScheduleOptions,
+  middleware: readonly SubmitMiddleware[] = [],
+): WireScheduleSpec {
+  nonEmptyText(name, "The schedule name");
+  const spec = template(job, "The second argument of (name, job, options)").toSubmission(middleware);
+  const schedule = scheduleFields(options);
   if (spec.delay || spec.due || spec.unique) {
     throw new TypeError(
       `The job of the schedule '${name}' cannot have a delay, a due time or a unique key. Remove it.`,

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { JobHandle } from "./handle.js";
 import { encodePayload } from "./json.js";
+import { schedulePath } from "./schedules.js";
 import type { Transport } from "./transport.js";
 import { fields, nonEmptyText } from "./validation.js";
 import type { WireJobSpec, WireSubmitted } from "./wire.js";
@@ -8,7 +9,7 @@ import type { WireJobSpec, WireSubmitted } from "./wire.js";
 export interface TriggerOptions<Payload = unknown> {
   /** Replaces the schedule's payload for this run. Default: the stored payload. */
   payload?: Payload | undefined;
-  /** An idempotency key of up to 18 characters. Default: a new ID. */
+  /** An idempotency key of up to 128 characters, such as a UUID. Default: a new ID. */
   operationId?: string | undefined;
 }
 
@@ -22,7 +23,7 @@ export async function trigger<Result>(
   type?: string,
 ): Promise<JobHandle<Result>> {
   triggerOptions(options, "options");
-  const path = `/v1/schedules/${encodeURIComponent(nonEmptyText(schedule, "The schedule name"))}`;
+  const path = schedulePath(schedule);
 
   // The run keeps the schedule's content type, which determines how its payload is encoded.
   const { job } = await transport.request<{ job: WireJobSpec }>("GET", path);

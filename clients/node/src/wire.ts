@@ -200,6 +200,39 @@ export interface WireScheduleSpec {
   [field: string]: unknown;
 }
 
+export interface WireOccurrence {
+  scheduled_fire_time: string;
+  due: string;
+  local?: string;
+}
+
+export interface WireOccurrenceRecord {
+  outcome: string;
+  first: string;
+  last: string;
+  count?: number;
+  job_id?: string;
+  state?: JobState;
+  error?: string;
+}
+
+export interface WireSchedulePreview {
+  description?: string;
+  next?: WireOccurrence[];
+}
+
+export interface WireSchedule extends WireScheduleSpec, WireSchedulePreview {
+  state: string;
+  job: WireJobSpec;
+  cron?: string[];
+  time_zone?: string;
+  labels?: Record<string, string>;
+  pause_note?: string;
+  running?: string[];
+  recent_runs?: WireOccurrenceRecord[];
+  is_backfill?: boolean;
+}
+
 export interface WireDeclaredQueue {
   name: string;
   ordering: string | undefined;

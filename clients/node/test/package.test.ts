@@ -58,7 +58,10 @@ it("the tutorial's second example runs a job, cancels another and declares a sch
   new Program(t, ["sh", "-c", `exec node_modules/.bin/${work}`], { SCHED_NAMESPACE: namespace }, project);
   const caller = new Program(t, [process.execPath, "calls.mjs"], { SCHED_NAMESPACE: namespace }, project);
 
-  assert.deepEqual([await caller.exit, caller.output], [0, "Reminded about order 7.\nSCHEDULED\n"]);
+  assert.equal(await caller.exit, 0);
+  const warning = /^.*has not applied the schedule 'weekly-reminder'.*\n/m;
+  assert.match(caller.output, warning);
+  assert.equal(caller.output.replace(warning, ""), "Reminded about order 7.\nSCHEDULED\n");
   assert.equal(await sched.findByUniqueKey("reminder-8"), undefined);
   await eventually(async () => (await read("schedules")).schedules[0]);
 });

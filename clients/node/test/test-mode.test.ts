@@ -328,7 +328,7 @@ it("a call that needs a scheduler fails at once", async (t) => {
     () => handle.cancel(),
     () => handle.watch().next(),
     () => batch.wait(),
-    () => sched.trigger("nightly"),
+    () => sched.previewSchedule({ cron: "@daily" }),
     () => sched.findByUniqueKey("key"),
     () => sched.keys.pause("mail", "acme"),
     () => run(test, () => handle.cancel().catch(() => {})),

@@ -384,7 +384,7 @@ async def test_a_call_that_needs_a_scheduler_fails_at_once(test: SchedTest) -> N
         handle.cancel,
         lambda: list(handle.watch()),
         sched.open_batch("batch").wait,
-        lambda: sched.trigger("nightly"),
+        lambda: sched.preview_schedule(cron="@daily"),
         lambda: sched.find_by_unique_key("key"),
         lambda: sched.keys.pause("mail", "acme"),
         lambda: run(test, swallow),

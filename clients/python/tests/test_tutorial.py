@@ -26,5 +26,7 @@ async def test_the_example_runs_a_job_cancels_another_and_declares_a_schedule(
         output, _ = await caller.communicate()
         await eventually(lambda: sched.call("GET", "/v1/schedules"), lambda page: page["schedules"])
 
-    assert (output.decode().splitlines(), caller.returncode) == (["Reminded about order 7.", "SCHEDULED"], 0)
+    *lines, warning = output.decode().splitlines()
+    assert (lines, caller.returncode) == (["Reminded about order 7.", "SCHEDULED"], 0)
+    assert "'weekly-reminder'" in warning
     assert await sched.find_by_unique_key("reminder-8") is None

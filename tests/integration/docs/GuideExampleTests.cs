@@ -16,6 +16,20 @@ public sealed class GuideExampleTests(OneNode node) : IClassFixture<OneNode>
         select new MarkdownPage($"{Guides}/{Path.GetFileName(path)}");
 
     [Fact]
+    public async Task The_Node_example_of_the_readme_succeeds()
+    {
+        var directory = Directory.CreateDirectory(Path.Combine(node.Dir, "readme")).FullName;
+        NodePackage.LinkInto(directory);
+        var code = Assert.Single(new MarkdownPage("README.md").Code("js"));
+        await File.WriteAllTextAsync(Path.Combine(directory, "a.mjs"), code, TestContext.Current.CancellationToken);
+
+        using var running = new RunningProgram("node", ["a.mjs"], node.Endpoint, directory: directory);
+
+        Assert.StartsWith(
+            "every day at 08:00, Asia/Tokyo\ndigest-17 [", (await running.EndAsync()).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_Python_examples_succeed()
     {
         PythonPackage.LinkInto(node.Dir);

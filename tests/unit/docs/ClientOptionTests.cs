@@ -43,6 +43,11 @@ public sealed partial class ClientOptionTests
             // The attribute's argument, the container of the policies, the job's own options, and those of a put.
             OnlyDotNet = "pattern policy job_labels job_runbook set etag version",
         },
+        ["schedule filter"] = new(NamesOf(typeof(ScheduleFilter)), "ScheduleFilter", "ScheduleFilter"),
+        ["backfill"] = new(
+            ParametersOf(typeof(IJobClient), "BackfillScheduleAsync").Except(Words("name from to")),
+            "BackfillOptions",
+            "BackfillOptions"),
         ["worker"] = new(
             NamesOf(typeof(JobWorkerOptions)).Except(NamesOf(typeof(SchedClientOptions))),
             "WorkerOptions",

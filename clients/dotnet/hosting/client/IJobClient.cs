@@ -92,6 +92,28 @@ public interface IJobClient : IJobWriter
     /// <exception cref="SchedException"><see cref="ErrorReasons.ScheduleNotFound"/>.</exception>
     Task<ScheduleInfo> GetScheduleAsync(string name, CancellationToken cancellationToken = default);
 
+    /// <summary>Lists schedules, across all pages: <c>jobs.ListSchedulesAsync(new() { Key = "17" })</c>.</summary>
+    /// <param name="filter">Selects the schedules. Default: all.</param>
+    /// <param name="cancellationToken">Ends the listing.</param>
+    IAsyncEnumerable<ScheduleInfo> ListSchedulesAsync(
+        ScheduleFilter? filter = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="ScheduleClient.PreviewAsync"/>
+    Task<SchedulePreview> PreviewScheduleAsync(
+        ScheduleTimes times, string? name = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="ScheduleClient.BackfillAsync"/>
+    Task<string> BackfillScheduleAsync(
+        string name,
+        DateTimeOffset from,
+        DateTimeOffset to,
+        string? operationId = null,
+        int maxConcurrency = 1,
+        CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <summary>Pauses a schedule, so that it starts no runs.</summary>
     /// <param name="name">The schedule's name.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
@@ -110,6 +132,15 @@ public interface IJobClient : IJobWriter
     /// <exception cref="SchedException">See <see cref="ScheduleClient.TriggerAsync"/>.</exception>
     Task<JobHandle> TriggerScheduleAsync(string name, CancellationToken cancellationToken = default);
 
+    /// <summary>Runs a schedule's job once, now, unless an earlier call had the same idempotency key.</summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <param name="operationId">An idempotency key of 1 to 128 characters, such as a UUID.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <exception cref="SchedException">See <see cref="ScheduleClient.TriggerAsync"/>.</exception>
+    Task<JobHandle> TriggerScheduleAsync(
+        string name, string operationId, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <summary>
     /// Runs a schedule's job once, now, with this message instead of the stored message. All other settings come from
     /// the schedule.
@@ -117,7 +148,7 @@ public interface IJobClient : IJobWriter
     /// <typeparam name="T">The message type of the schedule's job.</typeparam>
     /// <param name="name">The schedule's name.</param>
     /// <param name="message">The message for this run.</param>
-    /// <param name="operationId">An idempotency key of 1 to 18 characters. Default: a new ID.</param>
+    /// <param name="operationId">An idempotency key of 1 to 128 characters. Default: a new ID.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     /// <exception cref="ArgumentException">The schedule runs another job type than the message's.</exception>
     /// <exception cref="SchedException">See <see cref="ScheduleClient.TriggerWithPayloadAsync"/>.</exception>
@@ -194,4 +225,7 @@ public interface IJobClient : IJobWriter
     /// <param name="cancellationToken">Ends the stream. The batch continues.</param>
     /// <exception cref="SchedException"><see cref="ErrorReasons.BatchNotFound"/>.</exception>
     IAsyncEnumerable<BatchInfo> WatchBatchAsync(string name, CancellationToken cancellationToken = default);
+
+    // A default body lets an application's own implementation, such as a test double, omit a method.
+    private NotSupportedException NotImplemented() => new($"{GetType()} does not implement this method.");
 }

@@ -55,6 +55,42 @@ internal sealed class JobClient(
         return await client.Schedules.GetAsync(name, cancellationToken);
     }
 
+    public async IAsyncEnumerable<ScheduleInfo> ListSchedulesAsync(
+        ScheduleFilter? filter, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        await foreach (var schedule in client.Schedules.ListAsync(filter, cancellationToken))
+        {
+            yield return schedule;
+        }
+    }
+
+    public async Task<SchedulePreview> PreviewScheduleAsync(
+        ScheduleTimes times, string? name, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        return await client.Schedules.PreviewAsync(times, name, cancellationToken);
+    }
+
+    public async Task<string> BackfillScheduleAsync(
+        string name,
+        DateTimeOffset from,
+        DateTimeOffset to,
+        string? operationId,
+        int maxConcurrency,
+        CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        return await client.Schedules.BackfillAsync(name, from, to, operationId, maxConcurrency, cancellationToken);
+    }
+
+    public async Task<JobHandle> TriggerScheduleAsync(
+        string name, string operationId, CancellationToken cancellationToken)
+    {
+        await WaitForNodeAsync(cancellationToken);
+        return new JobHandle(client, await client.Schedules.TriggerAsync(name, operationId, cancellationToken));
+    }
+
     public async Task PauseScheduleAsync(string name, CancellationToken cancellationToken)
     {
         await WaitForNodeAsync(cancellationToken);

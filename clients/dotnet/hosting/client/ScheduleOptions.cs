@@ -9,6 +9,8 @@ namespace Sched.Hosting;
 /// </summary>
 public sealed record ScheduleOptions
 {
+    private readonly bool? _paused;
+
     /// <inheritdoc cref="JobOptions.Queue"/>
     public string? Queue { get; init; }
 
@@ -67,7 +69,7 @@ public sealed record ScheduleOptions
     public string? Runbook { get; init; }
 
     /// <inheritdoc cref="ScheduleRequest.Paused"/>
-    public bool Paused { get; init; }
+    public bool Paused { get => _paused ?? false; init => _paused = value; }
 
     /// <inheritdoc cref="ScheduleRequest.Set"/>
     public string? Set { get; init; }
@@ -99,17 +101,20 @@ public sealed record ScheduleOptions
         Runbook = JobRunbook,
     };
 
-    internal ScheduleRequest ToRequest(string name, ScheduleTimes times, JobRequest job) => new()
+    internal ScheduleRequest ToRequest(string name, ScheduleTimes times, JobRequest job)
     {
-        Name = name,
-        Times = times,
-        Job = job,
-        Policy = Policy,
-        Labels = Labels,
-        Runbook = Runbook,
-        Paused = Paused,
-        Set = Set,
-        Etag = Etag,
-        Version = Version,
-    };
+        var request = new ScheduleRequest
+        {
+            Name = name,
+            Times = times,
+            Job = job,
+            Policy = Policy,
+            Labels = Labels,
+            Runbook = Runbook,
+            Set = Set,
+            Etag = Etag,
+            Version = Version,
+        };
+        return _paused is { } paused ? request with { Paused = paused } : request;
+    }
 }

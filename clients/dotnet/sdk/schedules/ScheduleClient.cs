@@ -111,7 +111,6 @@ public sealed class ScheduleClient
     /// <exception cref="SchedException">
     /// <see cref="ErrorReasons.ScheduleNotFound"/>, or as for <see cref="PutAsync"/>.
     /// </exception>
-    /// <exception cref="ArgumentException">The change sets <see cref="ScheduleRequest.Paused"/>.</exception>
     public async Task<ScheduleResult> UpdateAsync(
         string name, Func<ScheduleRequest, ScheduleRequest> change, CancellationToken cancellationToken = default)
     {
@@ -120,12 +119,6 @@ public sealed class ScheduleClient
         for (var tries = 1; ; tries++)
         {
             var changed = change((await GetAsync(name, cancellationToken)).Request);
-            if (changed is { Paused: true })
-            {
-                throw new ArgumentException(
-                    $"Paused applies only to a new schedule. To pause '{name}', call PauseAsync.", nameof(change));
-            }
-
             try
             {
                 return await PutAsync(changed, cancellationToken);
@@ -179,39 +172,46 @@ public sealed class ScheduleClient
     /// List only schedules whose name or any label value contains this string (case-insensitive).
     /// </param>
     /// <param name="cancellationToken">Cancels the listing.</param>
-    public async IAsyncEnumerable<ScheduleInfo> ListAsync(
+    public IAsyncEnumerable<ScheduleInfo> ListAsync(
         IReadOnlyDictionary<string, string>? labels = null,
         bool lateOnly = false,
         bool failedOnly = false,
         string contains = "",
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default) =>
+        ListPagesAsync(new() { Late = lateOnly, Failed = failedOnly, Contains = contains }, labels, cancellationToken);
+
+    /// <summary>Lists one customer's schedules, across all pages: <c>ListAsync(new() { Key = "17" })</c>.</summary>
+    /// <param name="filter">Selects the schedules; null for all.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
+    [OverloadResolutionPriority(1)]
+    public IAsyncEnumerable<ScheduleInfo> ListAsync(
+        ScheduleFilter? filter, CancellationToken cancellationToken = default) =>
+        ListPagesAsync(
+            new() { Key = filter?.Key ?? "", NamePrefix = filter?.NamePrefix ?? "" }, filter?.Labels,
+            cancellationToken);
+
+    /// <summary>Validates times, such as those that a customer has typed, and returns when they would fire.</summary>
+    /// <param name="times">The times. Nothing is stored.</param>
+    /// <param name="name">The schedule's name, which matters only for <c>H</c> in a cron expression.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <exception cref="SchedException">
+    /// <see cref="ErrorReasons.InvalidField"/>, <see cref="ErrorReasons.NeverFires"/> or
+    /// <see cref="ErrorReasons.CalendarNotFound"/>.
+    /// </exception>
+    public Task<SchedulePreview> PreviewAsync(
+        ScheduleTimes times, string? name = null, CancellationToken cancellationToken = default)
     {
-        var request = new V1.ListSchedulesRequest
+        ArgumentNullException.ThrowIfNull(times);
+        var request = new V1.PreviewScheduleRequest
         {
             Namespace = _namespace,
-            PageSize = RequestChunker.MaxItems,
-            Late = lateOnly,
-            Failed = failedOnly,
-            Contains = contains,
+            Name = name ?? "",
+            Times = times.Proto.Clone(),
         };
-        foreach (var (label, value) in labels ?? new Dictionary<string, string>())
-        {
-            request.Labels.Add(label, value);
-        }
-
-        do
-        {
-            var page = await _core.Executor.RunAsync(() => _core.Caller.CallAsync(
-                (invoker, options) => new V1Schedules(invoker).ListSchedulesAsync(request, options),
-                cancellationToken));
-            foreach (var schedule in page.Schedules)
-            {
-                yield return new ScheduleInfo(schedule);
-            }
-
-            request.PageToken = page.NextPageToken;
-        }
-        while (request.PageToken.Length > 0);
+        return _core.CallAsync(
+            (invoker, options) => new V1Schedules(invoker).PreviewScheduleAsync(request, options),
+            static preview => new SchedulePreview(preview.Description, Messages.ToNext(preview.Next)),
+            cancellationToken);
     }
 
     /// <summary>Pauses a schedule: it starts no new runs. Existing runs continue.</summary>
@@ -393,7 +393,7 @@ public sealed class ScheduleClient
     /// </summary>
     /// <param name="name">The schedule's name.</param>
     /// <param name="operationId">
-    /// An idempotency key of 1 to 18 characters: a second call with the same ID submits nothing. Default: a new ID,
+    /// An idempotency key of 1 to 128 characters: a second call with the same ID submits nothing. Default: a new ID,
     /// which deduplicates only the client's own retries.
     /// </param>
     /// <param name="cancellationToken">Cancels the request. The job may still be submitted.</param>
@@ -488,6 +488,29 @@ public sealed class ScheduleClient
     // Generates a short operation ID from the last 12 characters of a UUID. It is kept short because it becomes part of
     // the job ID, which should stay readable.
     private string NewOperation() => _core.Ids.Next()[^12..];
+
+    private async IAsyncEnumerable<ScheduleInfo> ListPagesAsync(
+        V1.ListSchedulesRequest filter,
+        IReadOnlyDictionary<string, string>? labels,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var request = filter.Clone();
+        (request.Namespace, request.PageSize) = (_namespace, RequestChunker.MaxItems);
+        Messages.Copy(labels, request.Labels);
+        do
+        {
+            var page = await _core.Executor.RunAsync(() => _core.Caller.CallAsync(
+                (invoker, options) => new V1Schedules(invoker).ListSchedulesAsync(request, options),
+                cancellationToken));
+            foreach (var schedule in page.Schedules)
+            {
+                yield return new ScheduleInfo(schedule);
+            }
+
+            request.PageToken = page.NextPageToken;
+        }
+        while (request.PageToken.Length > 0);
+    }
 
     private Task<IReadOnlyList<ScheduleResult>> ChangeManyAsync(
         IReadOnlyList<string> names,

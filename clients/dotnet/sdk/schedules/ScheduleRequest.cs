@@ -6,7 +6,7 @@ public sealed record ScheduleRequest
     /// <summary>Clones the message, so that <c>with</c> does not modify the original.</summary>
     private ScheduleRequest(ScheduleRequest other)
     {
-        Proto = other.Proto.Clone();
+        (Proto, IsPausedSet) = (other.Proto.Clone(), other.IsPausedSet);
         (Times, Job, Policy, Etag, Version) = (other.Times, other.Job, other.Policy, other.Etag, other.Version);
     }
 
@@ -60,14 +60,17 @@ public sealed record ScheduleRequest
     }
 
     /// <summary>
-    /// Create the schedule paused. This has no effect on an existing schedule: see
-    /// <see cref="ScheduleClient.PauseAsync"/>. Default: false.
+    /// True pauses the schedule, and false resumes it. If it is not set, a new schedule is active, and an existing
+    /// schedule keeps its state.
     /// </summary>
     public bool Paused
     {
         get => Proto.Paused;
-        init => Proto.Paused = value;
+        init => (Proto.Paused, IsPausedSet) = (value, true);
     }
+
+    /// <summary>Tells an explicit false, which resumes the schedule, from the default.</summary>
+    internal bool IsPausedSet { get; private init; }
 
     /// <summary>
     /// The expected current version, from <see cref="ScheduleInfo.Etag"/>. If the schedule has changed since, the

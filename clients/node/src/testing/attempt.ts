@@ -26,7 +26,16 @@ export async function runAttempt(
 ): Promise<Ending> {
   const { run_timeout: _, ...spec } = job.raw;
   const identity = { id: job.id, execution_id: job.executionId, fencing_token: `${++fencingToken}`, batch: job.batch };
-  const lease = { ...spec, ...fields, ...identity, lease: `test.${fencingToken}.1`, saved_state: job.savedState };
+  const { name, timeZone, fireTimeLocal } = job.schedule ?? {};
+  const schedule = { schedule: name, time_zone: timeZone, scheduled_fire_time_local: fireTimeLocal };
+  const lease = {
+    ...spec,
+    ...schedule,
+    ...fields,
+    ...identity,
+    lease: `test.${fencingToken}.1`,
+    saved_state: job.savedState,
+  };
   const requests = new LeaseRecorder(recorder, job);
   recorder.leases.set(lease.lease, requests);
 

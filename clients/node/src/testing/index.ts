@@ -2,3 +2,4 @@
 export { SchedTestError, type SubmittedBatch, type SubmittedJob } from "./jobs.js";
 export { type Match, type RunOptions, SchedTest } from "./mode.js";
 export { PENDING } from "./runner.js";
+export type { SubmittedSchedule } from "./schedules.js";

@@ -71,6 +71,8 @@ export class RecordedJob implements SubmittedJob {
   readonly groups = new Map<string, Group>();
   readonly awaited: WireAwaited = {};
   parent: RecordedJob | undefined;
+  /** For a schedule's run. Without a fire time, its first attempt uses the current time. */
+  schedule: { name: string; timeZone: string; fireTimeLocal?: string } | undefined;
   savedState: string | undefined;
   outcome: WireTarget | undefined;
 

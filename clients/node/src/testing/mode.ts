@@ -5,12 +5,24 @@ import { JobHandle } from "../handle.js";
 import { decodeResult } from "../json.js";
 import type { SubmitOptions } from "../options.js";
 import { Transport } from "../transport.js";
-import { fields, flag, invalid, type Optional, positiveInteger, type Schema, unchanged } from "../validation.js";
+import { UnappliedDeclarations } from "../unapplied.js";
+import {
+  fields,
+  flag,
+  invalid,
+  type Optional,
+  positiveInteger,
+  type Schema,
+  type Time,
+  time,
+  unchanged,
+} from "../validation.js";
 import { RecordedJob, SchedTestError, type SubmittedBatch, type SubmittedJob } from "./jobs.js";
 import { select } from "./matching.js";
 import { Recorder } from "./recorder.js";
 import { checkLimits } from "./rules.js";
 import { outcomeOf, type PENDING, Runner } from "./runner.js";
+import { type SubmittedSchedule, toLocalTime } from "./schedules.js";
 
 const MAX_LISTED_JOBS = 20;
 
@@ -20,6 +32,8 @@ export type RunOptions = Optional<{
   attempt: number;
   /** Starts the handler again from its saved state after each step and each changed cursor. Default: true. */
   resume: boolean;
+  /** Makes the job a schedule's run with this fire time. Default: none, or now for the job of a schedule. */
+  fireTime: Time;
   /** The outcome of the job that this job follows. */
   predecessorResult: unknown;
   /** The outcomes of dependencies and of the targets of waits, by job ID or batch name. `PENDING` is a timeout. */
@@ -45,6 +59,7 @@ type Outcome<Result> = Result | Error | typeof PENDING;
 const RUN: Schema<RunOptions> = {
   attempt: positiveInteger,
   resume: flag,
+  fireTime: (value, path) => (Number.isNaN(Date.parse(time(value, path))) ? invalid(path, "a time", value) : value),
   predecessorResult: unchanged,
   outcomes: unchanged,
 };
@@ -73,6 +88,7 @@ export class SchedTest {
 
     const test = new SchedTest();
     Transport.standIn = test.#recorder.answer;
+    UnappliedDeclarations.isSilenced = true;
     return test;
   }
 
@@ -114,6 +130,29 @@ export class SchedTest {
   assertNotSubmitted<Payload = unknown>(type: JobType<Payload, unknown>, match?: NoInfer<Match<Payload>>): void {
     const { length } = this.submitted<Payload>(type, match);
     if (length > 0) throw this.#mismatch("no", this.#nameOf(type), match, length);
+  }
+
+  /** Returns a schedule that the test has put. Throws `SchedTestError` if there is none, or it runs another type. */
+  assertScheduled<Payload = unknown, Result = unknown>(
+    name: string,
+    type?: JobType<Payload, Result>,
+  ): SubmittedSchedule<Payload, Result> {
+    const { all } = this.#recorder.schedules;
+    const schedule = all.get(name);
+    if (!schedule) {
+      throw new SchedTestError(`There is no schedule '${name}'. The schedules are ${inspect([...all.keys()])}.`);
+    }
+
+    if (type !== undefined && this.#nameOf(type) !== schedule.job.type) {
+      throw new SchedTestError(`The schedule '${name}' runs ${schedule.job}, not '${this.#nameOf(type)}'.`);
+    }
+
+    return schedule as SubmittedSchedule as SubmittedSchedule<Payload, Result>;
+  }
+
+  /** Throws `SchedTestError` if the test has put this schedule and has not deleted it. */
+  assertNotScheduled(name: string): void {
+    if (this.#recorder.schedules.all.has(name)) throw new SchedTestError(`The schedule '${name}' exists.`);
   }
 
   /** Returns a recorded batch with its jobs and follow-ups. Throws `SchedTestError` if there is none. */
@@ -159,6 +198,7 @@ export class SchedTest {
     const [job, given] = target instanceof JobDefinition ? newJob(target, second, third) : [this.#find(target), second];
     const options = fields(RUN)(given ?? {}, "options") as RunOptions;
     const { attempt = 1, resume = true, outcomes = {} } = options;
+    setFireTime(job, options.fireTime);
     const predecessor = Object.hasOwn(given ?? {}, "predecessorResult")
       ? outcomeOf(options.predecessorResult)
       : undefined;
@@ -196,6 +236,12 @@ export class SchedTest {
       ].join("\n"),
     );
   }
+}
+
+function setFireTime(job: RecordedJob, fireTime: Time | undefined): void {
+  if (fireTime === undefined && (!job.schedule || job.schedule.fireTimeLocal)) return;
+  const { name = job.type, timeZone = "UTC" } = job.schedule ?? {};
+  job.schedule = { name, timeZone, fireTimeLocal: toLocalTime(new Date(fireTime ?? Date.now()), timeZone) };
 }
 
 // Returns the job, and the options that are not the job's own.

@@ -5,6 +5,7 @@ import type { WireChildrenResponse, WireGroupIdentity, WireJobSpec, WireTarget }
 import { inherit, type RecordedBatch, RecordedJob, SchedTestError } from "./jobs.js";
 import { isSimilar } from "./matching.js";
 import { checkChild, checkLimits, findExceededLimit, findReusedId } from "./rules.js";
+import { ScheduleRecorder, type ScheduleRequest } from "./schedules.js";
 
 export const SUCCEEDED = "TARGET_SUCCEEDED";
 
@@ -14,7 +15,7 @@ export interface Targets {
 }
 
 /** A body, or the query of a GET. Each route has only some of the fields. */
-interface Request extends WireGroupIdentity {
+interface Request extends WireGroupIdentity, ScheduleRequest {
   jobs: WireJobSpec[];
   on_success?: WireJobSpec;
   on_finish?: WireJobSpec;
@@ -23,13 +24,13 @@ interface Request extends WireGroupIdentity {
   wait?: Targets;
   without_progress?: boolean;
   first_index: string;
-  validate_only?: boolean;
 }
 
 /** Stores what is submitted and saved. It never decides which job runs, or when. */
 export class Recorder {
   readonly jobs = new Map<string, RecordedJob>();
   readonly batches = new Map<string, RecordedBatch>();
+  readonly schedules = new ScheduleRecorder((run) => this.#trigger(run));
   readonly leases = new Map<string, LeaseRecorder>();
   readonly unanswered: SchedTestError[] = [];
   /** The job types that were submitted, or that the test has named by their definition. */
@@ -81,6 +82,9 @@ export class Recorder {
       return { results: request.jobs.map((spec) => this.#submit(transport, spec)) };
     }
 
+    const answer = collection === "schedules" && this.schedules.answer(transport, method, route, request);
+    if (answer) return answer;
+
     const operation = [method, collection, name && "NAME", verb].filter(Boolean).join(" ");
     if (["GET jobs NAME", "GET jobs NAME watch"].includes(operation)) return this.#describeFinished(name);
     if (operation === "POST batches") return describe(this.#openBatch(transport, request));
@@ -105,6 +109,12 @@ export class Recorder {
     if (!existing) this.add(job);
     const state = spec.delay || spec.due || spec.after ? "SCHEDULED" : "READY";
     return { submitted: { id: job.id, state, duplicate: existing !== undefined } };
+  }
+
+  #trigger(run: RecordedJob): object {
+    const duplicate = this.jobs.has(run.id);
+    if (!duplicate) this.add(run);
+    return { id: run.id, state: "READY", duplicate };
   }
 
   #describeFinished(id: string): object {

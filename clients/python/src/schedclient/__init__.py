@@ -43,6 +43,7 @@ from ._models import (
 )
 from ._options import (
     After,
+    BackfillOptions,
     BatchOptions,
     CancelOptions,
     ClientOptions,
@@ -53,7 +54,16 @@ from ._options import (
     QueueOptions,
     RateLimit,
     RequeueOptions,
+    ScheduleFilter,
     ScheduleOptions,
+)
+from ._schedule_info import (
+    OccurrenceRecord,
+    ScheduleInfo,
+    ScheduleJob,
+    SchedulePreview,
+    ScheduleState,
+    UpcomingOccurrence,
 )
 from ._waits import AwaitedTarget, ChildOutcome, WaitOutcome
 from ._worker.context import AsyncJobContext, JobContext, StopReason, current_job
@@ -70,6 +80,7 @@ __all__ = [
     "AsyncKeys",
     "AsyncSched",
     "AwaitedTarget",
+    "BackfillOptions",
     "Batch",
     "BatchInfo",
     "BatchOptions",
@@ -100,6 +111,7 @@ __all__ = [
     "KeyLimits",
     "KeySettings",
     "Keys",
+    "OccurrenceRecord",
     "Pause",
     "PauseOptions",
     "PauseSource",
@@ -112,13 +124,19 @@ __all__ = [
     "ResultError",
     "Sched",
     "SchedError",
+    "ScheduleFilter",
+    "ScheduleInfo",
+    "ScheduleJob",
     "ScheduleOptions",
+    "SchedulePreview",
+    "ScheduleState",
     "Snooze",
     "StepInfo",
     "StopReason",
     "SubmitManyError",
     "Suspended",
     "UnreadablePayload",
+    "UpcomingOccurrence",
     "WaitOutcome",
     "WaitTarget",
     "Worker",

@@ -38,6 +38,7 @@ from ._options import (
 )
 from ._placeholders import is_placeholder
 from ._scalars import check_flag, check_text, show
+from ._schedules import AsyncScheduleMethods, ScheduleMethods
 from ._transport import Transport
 from ._worker.context import RunMiddleware
 from ._worker.schedules import declare_queue, declare_schedule
@@ -107,7 +108,8 @@ class _Client:
         """Declares a schedule, which the workers of the application's newest running build create and update.
 
         A schedule that is no longer declared is paused. A schedule that an operator pauses stays paused, and a deleted
-        schedule stays deleted until its declaration changes. Raises ``RuntimeError`` if a worker has started.
+        schedule stays deleted until its declaration changes. Raises ``RuntimeError`` if a worker has started. A process
+        without a worker only logs a warning: use ``put_schedule`` there.
         """
         declare_schedule(self._core, name, job, options)
 
@@ -115,7 +117,8 @@ class _Client:
         """Adds a function that receives each job before its submission, and returns it or ``job.using(...)``.
 
         The functions run in the order of registration, in the submitter's thread or task, and can raise to reject the
-        job. They are not called for children, continuations, batch follow-ups and schedule runs.
+        job. They are called for the job of ``put_schedule``, but not for children, continuations, batch follow-ups and
+        schedule runs.
         """
         if inspect.iscoroutinefunction(middleware):
             raise TypeError("An on_submit function also runs in blocking calls. Define it with 'def', not 'async def'.")
@@ -189,7 +192,7 @@ class _Client:
         await self._core.transport.call("POST", "/v1/batches", body)
 
 
-class Sched(_Client):
+class Sched(_Client, ScheduleMethods):
     """A client with blocking methods, and the registry of an application's jobs and schedules."""
 
     @property
@@ -237,14 +240,6 @@ class Sched(_Client):
     def set_by_unique_key(self, unique_key: str, job: PreparedJob[R], /) -> JobHandle[R]:
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
         return self._core.submit(with_unique_key(job, unique_key), JobHandle)
-
-    def trigger(self, schedule: str, payload: object = None, *, operation_id: str | None = None) -> JobHandle[Any]:
-        """Runs a schedule's job once, now.
-
-        ``payload`` replaces the stored payload for this run: a JSON value, bytes, or a prepared job of the schedule's
-        type, whose options are not used. ``operation_id`` is an idempotency key of up to 18 characters.
-        """
-        return _io.block_on(self._core.trigger(schedule, payload, operation_id, JobHandle))
 
     def find_by_unique_key(self, unique_key: str) -> JobInfo | None:
         """Returns the unfinished job of a unique key, or None. A waiting job takes precedence over a running job."""
@@ -302,7 +297,7 @@ class Sched(_Client):
         return JobHandle(self._core, {"id": job_id(id)}, UNTYPED)
 
 
-class AsyncSched(_Client):
+class AsyncSched(_Client, AsyncScheduleMethods):
     """The asynchronous form of ``Sched``."""
 
     @property
@@ -352,16 +347,6 @@ class AsyncSched(_Client):
     async def set_by_unique_key(self, unique_key: str, job: PreparedJob[R], /) -> AsyncJobHandle[R]:
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
         return await self._core.submit_async(with_unique_key(job, unique_key), AsyncJobHandle)
-
-    async def trigger(
-        self, schedule: str, payload: object = None, *, operation_id: str | None = None
-    ) -> AsyncJobHandle[Any]:
-        """Runs a schedule's job once, now.
-
-        ``payload`` replaces the stored payload for this run: a JSON value, bytes, or a prepared job of the schedule's
-        type, whose options are not used. ``operation_id`` is an idempotency key of up to 18 characters.
-        """
-        return await _io.run(self._core.trigger(schedule, payload, operation_id, AsyncJobHandle))
 
     async def find_by_unique_key(self, unique_key: str) -> JobInfo | None:
         """Returns the unfinished job of a unique key, or None. A waiting job takes precedence over a running job."""

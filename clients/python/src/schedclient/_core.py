@@ -28,6 +28,7 @@ from ._options import CONTINUATIONS, IMPLICIT_QUEUE, PreparedJob, fields_of, mer
 from ._scalars import check_text, show
 from ._submitter import Outcome, Submitter, links_of
 from ._transport import Transport, back_off, segment
+from ._unapplied import UnappliedDeclarations
 from ._worker.context import RunMiddleware
 
 H = TypeVar("H")
@@ -61,6 +62,7 @@ class Core:
         self.submit_middleware: list[SubmitMiddleware] = []
         self.run_middleware: list[RunMiddleware] = []
         self.has_started_worker = False
+        self.unapplied = UnappliedDeclarations()
         self._submitter: Submitter | None = None
 
     @property

@@ -25,6 +25,8 @@ _OPTIONS = {
     "on_dead": "on_failure on_error link_error",
     "after": "depends_on dependencies",
     "labels": "tags",
+    "name_prefix": "prefix",
+    "operation_id": "idempotency_key id",
     "cron": "pattern crontab repeat schedule",
     "every": "interval",
     "time_zone": "tz zone",
@@ -42,6 +44,7 @@ _ELSEWHERE = {
     "cron every repeat schedule": "Declare a schedule: sched.schedule(name, job, cron=...).",
     "concurrency max_concurrency slots": "Set the worker's 'slots', or sched.queue(name, max_concurrency=...).",
     "rate rate_limit limiter": "Declare the queue's limit: sched.queue(name, rate=...).",
+    "args kwargs payload": "Pass the job's arguments to its definition's submit() or prepare().",
     "name": "Pass the job type as the first argument.",
 }
 
@@ -56,15 +59,20 @@ _METHODS = {
     "cancel": "cancel_job revoke remove",
     "requeue": "requeue_job retry",
     "schedule": "cron periodic add_periodic_task",
+    "put_schedule": "add_schedule create_schedule set_schedule update_schedule upsert_schedule",
+    "get_schedule": "describe_schedule next_runs schedule_history",
+    "list_schedules": "get_schedules schedules",
+    "delete_schedule": "remove_schedule unschedule",
+    "resume_schedule": "unpause_schedule",
+    "trigger_schedule": "run_schedule",
+    "preview_schedule": "explain_schedule validate_schedule",
     "run_worker": "work run start start_worker",
 }
 
 # What to do instead of calling a method that the client does not have.
 _WITHOUT_METHOD = {
     "close aclose disconnect connect": "A client connects at first use, and needs no closing.",
-    "list list_jobs jobs pause_schedule resume_schedule delete_schedule get_schedule": (
-        "Send the request with call(method, path); see docs/reference/http-routes.md."
-    ),
+    "list list_jobs jobs": "Send the request with call(method, path); see docs/reference/http-routes.md.",
 }
 
 # Each export, with the names that other job queues use for it.

@@ -222,8 +222,27 @@ class ScheduleOptions(TypedDict, total=False):
     missed_interval: Duration
     late_after: Duration
     labels: Mapping[str, str]
-    paused: bool
+    paused: bool | None
+    """Pauses or resumes the schedule. In a declaration, it applies only to a new schedule. Default: no change."""
     runbook: str
+
+
+class ScheduleFilter(TypedDict, total=False):
+    """Selects the schedules that meet all conditions. An index serves them, however many schedules exist."""
+
+    key: str | None
+    """The fairness key of the schedule's job, such as a customer's ID."""
+    name_prefix: str | None
+    """The start of the schedule's name (case-sensitive)."""
+    labels: Mapping[str, str] | None
+    """Labels that the schedule itself must have."""
+
+
+class BackfillOptions(TypedDict, total=False):
+    operation_id: str | None
+    """An idempotency key of up to 128 characters. Default: a new ID."""
+    max_concurrency: int | None
+    """The maximum number of active runs, 1 to 1,000. Default: 1."""
 
 
 class RateLimit(TypedDict, total=False):
@@ -316,7 +335,7 @@ def _checks_of(schema: type) -> dict[str, Callable[[str, Any], object]]:
     by_member: list[tuple[object, Callable[[str, Any], object]]] = [
         (Sequence[Duration], _check_durations),
         (timedelta, _check_duration),
-        (datetime, _check_times),
+        (datetime, check_times),
         (Preparable, _check_follow_up),
         (After, _check_after),
         (Mapping[str, str], _check_mapping),
@@ -362,7 +381,7 @@ def _check_path(name: str, value: object) -> object:
     return check_text(name, os.fspath(value) if isinstance(value, os.PathLike) else value)
 
 
-def _check_times(name: str, value: object) -> object:
+def check_times(name: str, value: object) -> object:
     for each in _items(value):
         if not isinstance(each, datetime | str):
             fix = " For a time from now, set 'delay'." if name == "due" else ""

@@ -40,7 +40,7 @@ internal static class ScheduleEntryPoints
                 : option.IsIn("times.business_day") ? "times.cron,times.calendar,times.business_day"
                 : string.Join('.', option.Path.Split('.').Take(2));
             return PostAsync(context, schedule);
-        }, "name"),
+        }, "name", "paused"),
 
         Create("schedctl: schedule put", InFlags, (context, option) => context.SchedctlAsync(
             ["schedule", "put", option.Path,
@@ -51,7 +51,7 @@ internal static class ScheduleEntryPoints
         Update("schedctl: schedule update", InFlags, (context, option) =>
             context.SchedctlAsync(["schedule", "update", option.Path, .. option.FlagsWith()]), OnlyInFiles),
         Create("schedctl: apply", InJson, ApplyAsync),
-        Update("schedctl: apply a change", InJson, ApplyAsync),
+        Update("schedctl: apply a change", InJson, ApplyAsync, "paused"),
     ];
 
     private static SchedulePlace Create(
@@ -73,7 +73,7 @@ internal static class ScheduleEntryPoints
         {
             await context.Client.Schedules.PutAsync(option.ToPlain(), Stop);
             await put(context, option);
-        }, [.. rejects, "paused"]);
+        }, rejects);
 
     private static Task PutAsync(OptionFixture context, ScheduleRow optionCase) =>
         context.Client.Schedules.PutAsync(optionCase.Set!(optionCase.ToPlain()), Stop);

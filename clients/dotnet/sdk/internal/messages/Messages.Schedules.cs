@@ -5,8 +5,13 @@ namespace Sched.Sdk.Internal;
 /// <content>Conversions for schedule requests and responses.</content>
 internal static partial class Messages
 {
-    public static V1.PutSchedule ToPut(ScheduleRequest request) =>
-        new() { Schedule = request.ToMessage(), Etag = request.Etag, Version = request.Version };
+    public static V1.PutSchedule ToPut(ScheduleRequest request) => new()
+    {
+        Schedule = request.ToMessage(),
+        Etag = request.Etag,
+        Version = request.Version,
+        Resume = request is { IsPausedSet: true, Paused: false },
+    };
 
     public static ScheduleResult ToSchedule(string name, V1.ScheduleResult result) =>
         result.ResultCase == V1.ScheduleResult.ResultOneofCase.Changed

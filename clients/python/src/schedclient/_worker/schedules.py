@@ -14,8 +14,9 @@ from .._codec import encode_request
 from .._core import Core
 from .._errors import SchedError
 from .._models import Json, parse_seconds
-from .._options import JobTemplate, PreparedJob, QueueOptions, ScheduleOptions, check_options, check_template
+from .._options import JobTemplate, QueueOptions, check_options, check_template
 from .._scalars import check_text
+from .._schedules import check_schedule_options, schedule_spec
 from .._splitting import MAX_ITEM_BYTES_PER_REQUEST, body_of
 from .settings import log
 
@@ -28,16 +29,18 @@ RELEASE_SECONDS = 2.0
 # Extends each attempt. The cluster reads every schedule of the namespace, which can take longer than the timeout.
 APPLY_SECONDS = 120.0
 
-_TIMES = ("cron", "every", "every_days", "rrule", "at", "fixed_delay", "manual")
 _LIMITS = ("max_concurrency", "rate", "max_concurrency_per_key", "key_rate")
 
 
 def _check_can_declare(core: Core, kind: str, name: str) -> None:
     check_text("name", name)
+    other = " At run time, use put_schedule()." if kind == "schedule" else ""
     if not core.name:
-        raise ValueError(f"The {kind} '{name}' needs an application name as its owner. Pass name= to the client.")
+        fix = f"Pass name= to the client.{other}"
+        raise ValueError(f"The {kind} '{name}' needs an application name as its owner. {fix}")
     if core.has_started_worker:
-        raise RuntimeError(f"The {kind} '{name}' is declared too late. Declare all {kind}s before a worker starts.")
+        fix = f"Declare all {kind}s before a worker starts.{other}"
+        raise RuntimeError(f"The {kind} '{name}' is declared too late. {fix}")
 
 
 def declare_queue(core: Core, name: str, options: Mapping[str, Any]) -> None:
@@ -51,6 +54,8 @@ def declare_queue(core: Core, name: str, options: Mapping[str, Any]) -> None:
     core.queues[name] = checked
     if "ordering" in checked:
         core.transport.orderings.append({"name": name, "ordering": checked["ordering"]})
+    elif checked.keys() & _LIMITS:
+        core.unapplied.add(f"the limits of the queue '{name}'")
 
 
 def _queue_spec_of(name: str, options: Json) -> Json:
@@ -62,34 +67,19 @@ def _queue_spec_of(name: str, options: Json) -> Json:
 def declare_schedule(core: Core, name: str, template: JobTemplate, options: Mapping[str, Any]) -> None:
     _check_can_declare(core, "schedule", name)
     if name in core.schedules:
-        raise ValueError(f"Two schedules have the name '{name}'. Rename one.")
+        raise ValueError(f"Two schedules have the name '{name}'. Rename one. At run time, use put_schedule().")
     job = check_template("job", template)
-
-    # The kinds of schedule exclude each other, even if one is sent as false.
-    checked = check_options({**options, "manual": options.get("manual") or None}, ScheduleOptions)
-    if "manual" in checked and "fixed_delay" in checked:
-        raise ValueError("'manual' and 'fixed_delay' are mutually exclusive. Remove one.")
-    if not any(checked.get(rule) for rule in _TIMES):
-        raise ValueError(f"The schedule '{name}' would never fire. Set one of: {', '.join(_TIMES)}.")
-    _spec_of(core, name, job, checked)
+    checked = check_schedule_options(options)
+    schedule_spec(core, name, job, checked)
     core.schedules[name] = (job, checked)
-
-
-def _spec_of(core: Core, name: str, job: PreparedJob[Any] | str, options: Json) -> Json:
-    template = core.spec_of(job)
-    for option in ("id", "due", "delay", "unique", "batch", "after"):
-        if option in template:
-            shown = "unique_key" if option == "unique" else option
-            raise ValueError(f"The job of the schedule '{name}' cannot have the option '{shown}'. Remove it.")
-    spec: Json = json.loads(encode_request({**options, "name": name, "job": template}))
-    return spec
+    core.unapplied.add(f"the schedule '{name}'")
 
 
 class ScheduleSet:
     def __init__(self, core: Core) -> None:
         self._transport = core.transport
         self._set = core.name or ""
-        self._declared = [_spec_of(core, name, *core.schedules[name]) for name in sorted(core.schedules)]
+        self._declared = [schedule_spec(core, name, *core.schedules[name]) for name in sorted(core.schedules)]
         self._queues = [_queue_spec_of(name, core.queues[name]) for name in sorted(core.queues)]
         content = json.dumps([os.environ.get("SCHED_WORKER_VERSION", ""), self._declared, self._queues], sort_keys=True)
         self._build = hashlib.sha256(content.encode()).hexdigest()[:16]

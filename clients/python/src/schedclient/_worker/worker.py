@@ -71,6 +71,7 @@ class Worker:
         middleware = _django_middleware() + self._core.run_middleware
         self._host = host = HandlerHost(self._settings, keep_alive, middleware, self._owns_process)
         self._core.has_started_worker = True
+        self._core.unapplied.clear()
         acks = AckBatcher(self._core.transport)
         pollers = [QueuePoller(self._core, host, acks, queue) for queue in self._queues]
         self._stopped = io_thread().start(self._serve(host, pollers, schedules))

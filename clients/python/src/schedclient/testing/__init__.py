@@ -6,5 +6,15 @@ Use the pytest fixture ``sched_test``, or ``with SchedTest() as sched_test:``. S
 from ._jobs import SchedTestError, SubmittedBatch, SubmittedJob
 from ._mode import AsyncSchedTest, RunOptions, SchedTest
 from ._runner import PENDING
+from ._schedules import SubmittedSchedule
 
-__all__ = ["PENDING", "AsyncSchedTest", "RunOptions", "SchedTest", "SchedTestError", "SubmittedBatch", "SubmittedJob"]
+__all__ = [
+    "PENDING",
+    "AsyncSchedTest",
+    "RunOptions",
+    "SchedTest",
+    "SchedTestError",
+    "SubmittedBatch",
+    "SubmittedJob",
+    "SubmittedSchedule",
+]

@@ -7,18 +7,22 @@ import json
 import sys
 import threading
 from collections.abc import Mapping
+from datetime import UTC, datetime
 from typing import Any, Self, TypedDict, TypeVar, Unpack, overload
+from zoneinfo import ZoneInfo
 
 from .._codec import encode_request, typed_result
 from .._definitions import Definition
 from .._handles import AsyncJobHandle, JobHandle
 from .._options import PreparedJob, check_names
 from .._transport import Transport
+from .._unapplied import UnappliedDeclarations
 from ._jobs import SchedTestError, SubmittedBatch, SubmittedJob
 from ._matching import select
 from ._recorder import Recorder
 from ._rules import check_limits
 from ._runner import Attempts, Runner, outcome_of
+from ._schedules import SubmittedSchedule
 
 R = TypeVar("R")
 
@@ -35,6 +39,8 @@ class RunOptions(TypedDict, total=False):
     """The attempt number that the handler sees. Default: 1."""
     resume: bool
     """Starts the handler again from its saved state after each step and each changed cursor. Default: true."""
+    fire_time: datetime | str
+    """Makes the job a schedule's run with this fire time. Default: none, or now for the job of a schedule."""
     predecessor_result: object
     """The outcome of the job that this job follows."""
     outcomes: Mapping[str, object]
@@ -56,6 +62,7 @@ class SchedTest:
         if Transport.stand_in is not None:
             raise RuntimeError("The test mode is already active. It applies to the whole process, so use only one.")
         Transport.stand_in = self._recorder.answer
+        UnappliedDeclarations.is_silenced = True
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -102,6 +109,22 @@ class SchedTest:
         if jobs := self.submitted(type, **arguments):
             raise self._mismatch("no", type, arguments, len(jobs))
 
+    def assert_scheduled(self, name: str, type: JobType | None = None) -> SubmittedSchedule:
+        """Returns a schedule that the test has put. Raises ``SchedTestError`` if it is missing or runs another type."""
+        __tracebackhide__ = True
+        schedules = self._recorder.schedules.all
+        if name not in schedules:
+            raise SchedTestError(f"There is no schedule '{name}'. The schedules are {list(schedules)}.")
+        if type is not None and self._name_of(type) != (job := schedules[name].job).type:
+            raise SchedTestError(f"The schedule '{name}' runs {job!r}, not '{self._name_of(type)}'.")
+        return schedules[name]
+
+    def assert_not_scheduled(self, name: str) -> None:
+        """Raises ``SchedTestError`` if the test has put this schedule and has not deleted it."""
+        __tracebackhide__ = True
+        if name in self._recorder.schedules.all:
+            raise SchedTestError(f"The schedule '{name}' exists.")
+
     def batch(self, name: str) -> SubmittedBatch:
         """Returns a recorded batch with its jobs and follow-ups. Raises ``SchedTestError`` if there is none."""
         if name not in self._recorder.batches:
@@ -146,6 +169,7 @@ class SchedTest:
         if Transport.stand_in != self._recorder.answer:
             raise RuntimeError("The test mode is not active. Call run() inside 'with SchedTest() as sched_test:'.")
         job = self._find(runnable)
+        _set_fire_time(job, options.get("fire_time"))
         runner = Runner(self._recorder, self._stubs, options.get("outcomes", {}), options.get("resume", True))
         predecessor = outcome_of(options["predecessor_result"]) if "predecessor_result" in options else None
         outcome = yield from runner.run(job, options.get("attempt", 1), predecessor)
@@ -207,6 +231,17 @@ class AsyncSchedTest:
             except StopIteration as end:
                 return end.value
             ack = await attempt.run_async()
+
+
+def _set_fire_time(job: SubmittedJob, given: datetime | str | None) -> None:
+    if given is None and (not job._schedule or "scheduled_fire_time_local" in job._schedule):
+        return
+    time = datetime.fromisoformat(given) if isinstance(given, str) else given or datetime.now(UTC)
+    if time.utcoffset() is None:
+        raise ValueError(f"'fire_time' is {time}, which has no time zone. Add a UTC offset.")
+    fields = job._schedule or {"schedule": job.type, "time_zone": "UTC"}
+    zone = UTC if fields["time_zone"] == "UTC" else ZoneInfo(fields["time_zone"])
+    job._schedule = fields | {"scheduled_fire_time_local": time.astimezone(zone).isoformat()}
 
 
 def _has_commit_callbacks() -> bool:

@@ -14,6 +14,7 @@ from .._transport import Transport
 from ._jobs import Group, SchedTestError, SubmittedBatch, SubmittedJob, inherit
 from ._matching import is_similar
 from ._rules import check_child, check_duplicate, check_limits
+from ._schedules import ScheduleRecorder
 
 SUCCEEDED = "TARGET_SUCCEEDED"
 
@@ -24,6 +25,7 @@ class Recorder:
     def __init__(self) -> None:
         self.jobs: dict[str, SubmittedJob] = {}
         self.batches: dict[str, SubmittedBatch] = {}
+        self.schedules = ScheduleRecorder(self._trigger)
         self.leases: dict[str, LeaseRecorder] = {}
         self.unanswered: list[SchedTestError] = []
         self.known_types: set[str] = set()
@@ -75,6 +77,8 @@ class Recorder:
                 return _describe(batch)
             case "GET", "batches", name if name in self.batches and "wait" not in request:
                 return _describe(self.batches[name])
+            case _, "schedules", *path if answer := self.schedules.answer(core, method, path, request):
+                return answer
             case _, "leases", lease, *resource if lease in self.leases:
                 return self.leases[lease].answer(method, resource, request)
             case "POST", "sessions", _, "output":
@@ -97,6 +101,11 @@ class Recorder:
             return {"error": {"code": error.code, "reason": error.reason, "message": str(error)}}
         state = "SCHEDULED" if spec.keys() & {"delay", "due", "after"} else "READY"
         return {"submitted": {"id": job.id, "state": state, "duplicate": existing is not None}}
+
+    def _trigger(self, run: SubmittedJob) -> Json:
+        if not (is_duplicate := run.id in self.jobs):
+            self.add(run)
+        return {"id": run.id, "state": "READY", "duplicate": is_duplicate}
 
     def _describe_finished(self, id: str) -> Json:
         if (job := self.jobs.get(id)) is None or job._outcome is None:
