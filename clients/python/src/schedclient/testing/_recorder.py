@@ -77,6 +77,8 @@ class Recorder:
                 return _describe(batch)
             case "GET", "batches", name if name in self.batches and "wait" not in request:
                 return _describe(self.batches[name])
+            case "GET", "schedules", _ if ":" in route:
+                pass  # A method such as ':preview', and not a schedule's name.
             case _, "schedules", *path if answer := self.schedules.answer(core, method, path, request):
                 return answer
             case _, "leases", lease, *resource if lease in self.leases:
