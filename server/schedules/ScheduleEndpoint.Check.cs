@@ -29,6 +29,9 @@ internal sealed partial class ScheduleEndpoint
                     : null);
                 return mapper.PreviewOccurrences(definition, calendar);
             });
+            ThrowIf(next.Count == 0 && !request.Times.Manual
+                ? ScheduleNeverFires("times", "none of its fire times is in the future. Check its dates and its end.")
+                : null);
             return new SchedulePreview { Description = description, Next = { next } };
         });
 

@@ -6,12 +6,16 @@ namespace Sched.Server.Schedules;
 /// <summary>How a change treats a stored schedule whose timing rules would no longer be accepted.</summary>
 internal sealed partial class ScheduleEndpoint
 {
-    /// <summary>Rejects ambiguous rules, except those that the stored schedule has. The put must be valid.</summary>
+    /// <summary>
+    /// Rejects ambiguous rules and a first run that is out of reach, unless the stored schedule has them. The put must
+    /// be the one that the converter has just accepted.
+    /// </summary>
     private async Task<ApiError?> ValidateNewRulesAsync(
-        PutSchedule put, string field, string ns, ServerCallContext context)
+        ScheduleRequestConverter converter, PutSchedule put, string field, string ns, ServerCallContext context)
     {
         var (times, timesField) = (put.Schedule.Times, $"{field}.schedule.times");
-        var error = AmbiguousRules.Validate(timesField, times);
+        var tooLate = converter.ValidateFirstRun(timesField);
+        var error = AmbiguousRules.Validate(timesField, times) | tooLate;
         if (error is null)
         {
             return null;
@@ -24,7 +28,9 @@ internal sealed partial class ScheduleEndpoint
             return error;
         }
 
-        return AmbiguousRules.Validate(timesField, times, ScheduleMapper.ReadStoredSpec(in revision, queue).Times);
+        var stored = ScheduleMapper.ReadStoredSpec(in revision, queue).Times;
+        var isUnchanged = ScheduleRequestConverter.Normalize(stored).Equals(ScheduleRequestConverter.Normalize(times));
+        return AmbiguousRules.Validate(timesField, times, stored) | (isUnchanged ? null : tooLate);
     }
 
     /// <summary>

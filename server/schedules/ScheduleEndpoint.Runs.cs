@@ -6,12 +6,18 @@ using Sched.Server.Jobs;
 using Sched.V1;
 using Sched.Wire.Format;
 using static Sched.Server.Requests.ApiErrors;
+using ScheduleChange = Sched.Engine.ScheduleChange;
 
 namespace Sched.Server.Schedules;
 
 /// <summary>Manually started runs: triggers and backfills.</summary>
 internal sealed partial class ScheduleEndpoint
 {
+    // A client that backfills until now has its own clock.
+    private const long MaxBackfillEndAheadMs = 60_000;
+
+    private const int BackfillsPerDelete = 100;
+
     private readonly JobLookup _jobLookup = new(node);
 
     private async Task<SubmitJobResponse> TriggerAsync(
@@ -113,17 +119,17 @@ internal sealed partial class ScheduleEndpoint
 
         await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-        if (Times.ToMsRoundedUp(request.To) > epoch + node.Runtime.NowMs)
+        if (Times.ToMsRoundedUp(request.To) > epoch + node.Runtime.NowMs + MaxBackfillEndAheadMs)
         {
-            throw InvalidField("to", "it is in the future. A backfill only runs past occurrences; the schedule itself "
-                + "runs the future ones.").ToException();
+            throw InvalidField("to", $"{request.To.ToDateTimeOffset():u} is more than a minute in the future. Use the "
+                + "current time or an earlier one; the schedule itself runs the future occurrences.").ToException();
         }
 
         var caller = Caller.FromContext(context);
         var (_, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, ns, request.Name, canRun: true);
         var name = NameOperation(request.Name, "backfill", request.OperationId);
         var requests = new ScheduleRequestConverter(epoch, ns, node.TimeZones, caller);
-        var spec = requests.CreateBackfillSpec(in revision, name, request);
+        var spec = requests.CreateBackfillSpec(in revision, name, request, node.Runtime.NowMs);
         ThrowIf(_scheduleLookup.FindScheduleView(ns, name)?.ContentHash == spec.Job.ContentHash
             ? null
             : node.NewWorkRejection);
@@ -136,7 +142,48 @@ internal sealed partial class ScheduleEndpoint
         ThrowIf(code == ResultCode.RevisionConflict
             ? BackfillIdReused(request.OperationId, name)
             : node.CreateNamespaceErrors(ns).FromResultCode(code, name, queue));
+        if (_scheduleLookup.FindScheduleView(ns, request.Name) is null)
+        {
+            // A concurrent delete of the schedule may have missed this backfill.
+            await ChangeSchedulesAsync(new() { Namespace = ns, Names = { name } }, ScheduleChange.Delete, context);
+        }
+
         return new BackfillScheduleResponse { Name = name };
+    }
+
+    /// <summary>
+    /// Deletes the backfills of deleted schedules, and stores any failure in the schedule's result. This includes
+    /// missing schedules, so that a retry completes an interrupted delete.
+    /// </summary>
+    private async Task DeleteBackfillsAsync(
+        string ns, string[] names, ScheduleResult[] results, ScheduleChange change,
+        ServerCallContext context)
+    {
+        var notFound = GetReasonName(ErrorReason.ScheduleNotFound);
+        var deleted = Enumerable.Range(0, names.Length)
+            .Where(i => !names[i].Contains('/', StringComparison.Ordinal))
+            .Where(i => results[i].Changed is { Superseded: false }
+                || (results[i].Error?.Reason == notFound && _scheduleLookup.FindScheduleView(ns, names[i]) is null))
+            .ToList();
+        var update = deleted.Count > 0 ? _scheduleLookup.GetIndex(ns).UpdateAsync() : Task.CompletedTask;
+        if (!update.IsCompletedSuccessfully)
+        {
+            await Caller.FromContext(context).Seat.WaitWithoutSeatAsync(update);
+        }
+
+        foreach (var i in deleted)
+        {
+            var backfills = await _scheduleLookup.ListBackfillNamesAsync(ns, names[i]);
+            foreach (var chunk in backfills.Chunk(BackfillsPerDelete))
+            {
+                var response = await ChangeSchedulesAsync(new() { Namespace = ns, Names = { chunk } }, change, context);
+                results[i] = response.Results
+                    .FirstOrDefault(each => each.Error is { } error && error.Reason != notFound, results[i]);
+            }
+
+            // Each search takes a millisecond in a namespace with a million schedules.
+            await node.Scheduler.YieldAsync();
+        }
     }
 
     private static ApiError? ValidateOperationId(string id) => FieldValidator.ValidateId("operation_id", id);

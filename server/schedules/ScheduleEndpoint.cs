@@ -285,7 +285,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             errors[i] ??= await RunCalendarQueryAsync(() => converter.ValidateAndConvert(put, field, out spec, owner));
 
             // A revert restores rules that were accepted before.
-            errors[i] ??= owners is null ? await ValidateNewRulesAsync(put, field, ns, context) : null;
+            errors[i] ??= owners is null ? await ValidateNewRulesAsync(converter, put, field, ns, context) : null;
             if (errors[i] is null)
             {
                 specs.Add(i, spec);
@@ -390,6 +390,11 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 VersionOwner = owner,
             },
             set);
+        if (change is ScheduleChange.Delete or ScheduleChange.DeleteAndCancel)
+        {
+            await DeleteBackfillsAsync(ns, [.. request.Names], results, change, context);
+        }
+
         return new ChangeSchedulesResponse { Results = { results } };
     }
 

@@ -48,6 +48,25 @@ internal sealed class ScheduleLookup(Replica node)
     public ScheduleView? FindScheduleView(string ns, string name) => node.Host.Read(engine =>
         engine.Schedules.Find(RequestDefaults.GetNamespaceId(engine, ns), Encoding.UTF8.GetBytes(name)));
 
+    /// <summary>The names of a schedule's backfills. The namespace's index must be up to date.</summary>
+    public async Task<string[]> ListBackfillNamesAsync(string ns, string schedule)
+    {
+        var (prefix, candidates) = ($"{schedule}/", new List<ScheduleRef>());
+        foreach (var slot in GetIndex(ns).FindSlots(prefix, [], fromSlot: 0))
+        {
+            node.Host.Read(
+                engine => engine.Schedules.ListRefs(RequestDefaults.GetNamespaceId(engine, ns), slot, 1, candidates));
+        }
+
+        long[] revisions = [.. candidates.Where(static each => each.IsBackfill).Select(static each => each.Revision)];
+        var records = revisions.Length == 0 ? [] : await node.RecordReader.ReadWithoutSpecsAsync(revisions);
+        return
+        [
+            .. records.Select(static record => Encoding.UTF8.GetString(record.Id.Span))
+                .Where(name => name.StartsWith(prefix, StringComparison.Ordinal)),
+        ];
+    }
+
     /// <summary>Whether a schedule may submit jobs to this queue. The namespace must exist.</summary>
     public bool CanSubmitToQueue(string ns, string queue) => node.Host.Read(
         engine => engine.Namespaces.TryGetNumber(ns, out var number) && engine.Queues.CanSubmitTo(number, queue));

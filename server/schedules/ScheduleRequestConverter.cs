@@ -102,6 +102,16 @@ internal sealed class ScheduleRequestConverter(
         return error;
     }
 
+    /// <summary>Rejects the schedule that was last found valid if the cluster cannot reach its first run.</summary>
+    public ApiError? ValidateFirstRun(string field)
+    {
+        var (firstMs, limitMs) = (_timesValidator.FirstFireUnixMs, epochUnixMs + Limits.MaxDueMs);
+        return firstMs <= limitMs ? null : ApiErrors.ScheduleNeverFires(
+            field, $"its first run is at {Times.FromUnixMs(firstMs).ToDateTimeOffset():u}, and this cluster's last due "
+            + $"time is {Times.FromUnixMs(limitMs).ToDateTimeOffset():u}. Use an earlier time, or set manual for a "
+            + "schedule that runs only when it is triggered.");
+    }
+
     /// <summary>Returns the definition that a put would store, for a schedule that needs no name and no job.</summary>
     /// <exception cref="Grpc.Core.RpcException">The times or the policy are invalid.</exception>
     public ReadOnlyMemory<byte> ConvertForPreview(ScheduleSpec schedule)
@@ -110,6 +120,7 @@ internal sealed class ScheduleRequestConverter(
             | ValidatePolicy("policy", schedule.Policy)
             | ValidateUnusedOptions("schedule", schedule)
             | _timesValidator.Validate("times", schedule));
+        ApiErrors.ThrowIf(AmbiguousRules.Validate("times", schedule.Times) | ValidateFirstRun("times"));
         return SerializeDefinition(schedule, ScheduleTimesCompiler.GetQualifiedName(ns, schedule.Name));
     }
 
@@ -117,9 +128,12 @@ internal sealed class ScheduleRequestConverter(
     /// Creates a backfill: a schedule that runs another schedule's past occurrences with that schedule's current
     /// definition.
     /// </summary>
-    public EngineSpec CreateBackfillSpec(in JobRecord revision, string name, BackfillScheduleRequest request)
+    /// <param name="nowMs">Later occurrences are left to the original schedule.</param>
+    public EngineSpec CreateBackfillSpec(
+        in JobRecord revision, string name, BackfillScheduleRequest request, long nowMs)
     {
-        var (from, to) = (request.From, request.To);
+        var (from, future) = (request.From, Times.ToTimestamp(epochUnixMs, nowMs + 1));
+        var to = request.To < future ? request.To : future;
         var rules = new EngineRules
         {
             MaxConcurrent = Math.Max(1, request.MaxConcurrency),
@@ -153,7 +167,8 @@ internal sealed class ScheduleRequestConverter(
             // other.
             Job = new NewJob
             {
-                ContentHash = ContentHash.HashBytes(Encoding.UTF8.GetBytes($"{from} {to} {rules.MaxConcurrent}")),
+                ContentHash = ContentHash.HashBytes(
+                    Encoding.UTF8.GetBytes($"{from} {request.To} {rules.MaxConcurrent}")),
                 Spec = revision.Spec with { StartDeadlineMs = 0 },
             },
             Rules = rules,
@@ -236,7 +251,7 @@ internal sealed class ScheduleRequestConverter(
 
     /// <summary>
     /// Returns the times as they are stored: with UTC as the default, without a Windows name, with cron patterns in
-    /// standard syntax, and with RRULEs in upper case. Only this form is read by every release.
+    /// standard syntax, RRULEs in upper case, and whole milliseconds. Only this form is read by every release.
     /// </summary>
     public static ScheduleTimes Normalize(ScheduleTimes times)
     {
@@ -246,6 +261,8 @@ internal sealed class ScheduleRequestConverter(
         stored.Cron.Add(times.Cron.Select(CronSpec.Normalize));
         stored.Rrule.Clear();
         stored.Rrule.Add(times.Rrule.Select(RRuleSpec.Normalize));
+        stored.At.Clear();
+        stored.At.Add(times.At.Select(DateTimeParser.RoundUpToMs));
         return stored;
     }
 

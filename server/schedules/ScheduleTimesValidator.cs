@@ -34,6 +34,9 @@ internal sealed class ScheduleTimesValidator(
     private readonly StepBudget _stepBudget = new(MaxCalendarSteps);
     private string? _fieldThatExhaustedBudget;
 
+    /// <summary>The first fire time of the schedule that was last found valid; 0 if it has no fixed one.</summary>
+    public long FirstFireUnixMs { get; private set; }
+
     public ApiError? Validate(string field, ScheduleSpec schedule)
     {
         if (schedule.Times is not { } times)
@@ -99,7 +102,12 @@ internal sealed class ScheduleTimesValidator(
         {
             var calendar = times.Calendar.Length == 0 ? null : calendarOf(times.Calendar);
             var compiled = ScheduleTimesCompiler.Compile(times, qualifiedName, zones, _stepBudget, calendar);
-            return !times.Manual && !compiled.TryGetNext(-1, out _)
+            var firstMs = 0L;
+            var neverFires = !times.Manual && !compiled.TryGetNext(-1, out firstMs);
+
+            // The first run of a fixed delay does not wait for the delay.
+            FirstFireUnixMs = compiled.FixedDelayMs == 0 ? firstMs : Times.ToMsRoundedUp(times.Start ?? new());
+            return neverFires
                 ? ApiErrors.ScheduleNeverFires(
                     field, "nothing between 1970 and 2199 matches. Check start, end, exclusions and the calendar.")
                 : compiled.FindGapShorterThan(minIntervalMs) is { } gapMs ? FiresTooOftenError(field, gapMs)

@@ -16,6 +16,7 @@ internal static class CronParser
 
     public static CronMasks Parse(string text, in HashKey key)
     {
+        text = TrimLineBreaks(text);
         if (text.Length > Limits.MaxPatternLength)
         {
             throw CreateError(
@@ -40,6 +41,7 @@ internal static class CronParser
     /// <summary>Rejects a pattern that Quartz would read differently, or that is too long to store.</summary>
     public static void ValidateNew(string text)
     {
+        text = TrimLineBreaks(text);
         if (text.Length <= Limits.MaxPatternLength && CronDialects.DescribeQuartz(text) is { } quartz)
         {
             throw CreateError(0, quartz);
@@ -53,9 +55,10 @@ internal static class CronParser
         }
     }
 
-    /// <summary>Replaces each <see cref="CronShorthand"/>, and keeps the rest. Invalid text is unchanged.</summary>
+    /// <summary>Trims line breaks, and replaces each <see cref="CronShorthand"/> of a valid pattern.</summary>
     public static string Normalize(string text)
     {
+        text = TrimLineBreaks(text);
         var words = new Range[Fields.Length + 1];
         var count = SplitFields(text, words);
         try
@@ -99,6 +102,10 @@ internal static class CronParser
         masks.DayMatchRule = days.MatchRule;
         return masks;
     }
+
+    // A pasted pattern often has line breaks around it. Any other pattern keeps its spaces, as it is stored with them.
+    private static string TrimLineBreaks(string text) =>
+        text.AsSpan().IndexOfAny('\r', '\n') < 0 ? text : text.Trim(' ', '\t', '\r', '\n');
 
     private static int SplitFields(string text, Span<Range> words)
     {

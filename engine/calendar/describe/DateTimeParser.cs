@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Sched.Calendar;
 
@@ -13,12 +14,28 @@ public static class DateTimeParser
 
     private static readonly string[] TimeOfDayFormats = ["HH:mm", "HH:mm:ss"];
 
+    /// <summary>Rounds a timestamp with over three decimals up to milliseconds. Other text is unchanged.</summary>
+    public static string RoundUpToMs(string text)
+    {
+        const string Format = "yyyy-MM-ddTHH:mm:ss.fff";
+        var parts = Regex.Match(text, @"^([^.]{19}\.[0-9]{3})([0-9]+)([^0-9].*)?\z").Groups;
+        if (!DateTime.TryParseExact(
+            parts[1].Value, Format, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
+            || time.Year > Limits.MaxYear)
+        {
+            return text;
+        }
+
+        var rounded = time.AddMilliseconds(parts[2].ValueSpan.ContainsAnyExcept('0') ? 1 : 0);
+        return rounded.ToString(Format, CultureInfo.InvariantCulture) + parts[3].Value;
+    }
+
     /// <summary>Reads a point in time with an offset (<c>2026-03-08T02:30Z</c>), as Unix milliseconds.</summary>
     public static bool TryParseInstantMs(string text, out long instantMs)
     {
         ArgumentNullException.ThrowIfNull(text);
         instantMs = 0;
-        var normalized = text.EndsWith('Z') ? text[..^1] + "+00:00" : text;
+        var normalized = RoundUpToMs(text.EndsWith('Z') ? text[..^1] + "+00:00" : text);
         if (!DateTimeOffset.TryParseExact(
             normalized, InstantFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var instant))
         {
@@ -35,7 +52,7 @@ public static class DateTimeParser
         ArgumentNullException.ThrowIfNull(text);
         localMs = 0;
         if (!DateTime.TryParseExact(
-            text, LocalFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var local))
+            RoundUpToMs(text), LocalFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var local))
         {
             return false;
         }

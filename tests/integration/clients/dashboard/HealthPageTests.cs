@@ -19,7 +19,7 @@ public sealed class HealthPageTests(DashboardNode node) : IClassFixture<Dashboar
         };
         await node.Client.Schedules.PutAsync(schedule, Stop);
         await node.Client.Schedules.PutAsync(
-            schedule with { Name = "later", Times = new ScheduleTimes { At = ["2099-01-01T00:00:00Z"] } }, Stop);
+            schedule with { Name = "later", Times = new ScheduleTimes { At = ["2050-01-01T00:00:00Z"] } }, Stop);
 
         await WorkAsync("1.0", JobResult.Success(), static found => found.LastSuccess is not null);
         await WorkAsync("2.0", JobResult.Fail("No rates."), static found => found.HasLastRunFailed);

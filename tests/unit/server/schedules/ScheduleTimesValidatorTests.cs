@@ -26,7 +26,15 @@ public sealed class ScheduleTimesValidatorTests
         var schedule = new ScheduleSpec
         {
             Name = "a",
-            Times = new() { Rrule = { "freq=weekly;byday=mo" }, Cron = { "5/15 22-2 * * *" } },
+            Times = new()
+            {
+                Rrule = { "freq=weekly;byday=mo" },
+                Cron = { "5/15 22-2 * * *", "0 9 * * MON \r\n", "@daily\n" },
+                At =
+                {
+                    "2030-01-05T19:42:34.979449+01:00", "2030-12-31T23:59:59.999000001Z", "2031-02-03T04:05:06.000000",
+                },
+            },
             Job = new() { Type = "t" },
         };
 
@@ -34,7 +42,10 @@ public sealed class ScheduleTimesValidatorTests
             .ValidateAndConvert(new PutSchedule { Schedule = schedule }, "schedules", out var stored));
 
         var times = ScheduleSpec.Parser.ParseFrom(stored.Definition.Span).Times;
-        Assert.Equal(["FREQ=WEEKLY;BYDAY=MO", "5-59/15 22-23,0-2 * * *"], [.. times.Rrule, .. times.Cron]);
+        Assert.Equal(["FREQ=WEEKLY;BYDAY=MO"], times.Rrule);
+        Assert.Equal(["5-59/15 22-23,0-2 * * *", "0 9 * * MON", "@daily"], times.Cron);
+        Assert.Equal(
+            ["2030-01-05T19:42:34.980+01:00", "2031-01-01T00:00:00.000Z", "2031-02-03T04:05:06.000"], times.At);
     }
 
     [Fact]
