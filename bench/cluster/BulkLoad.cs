@@ -23,7 +23,7 @@ internal static class BulkLoad
             {
                 var wait = (duration * numbers[0] / jobs) - TimeProvider.System.GetElapsedTime(start);
                 await Task.Delay(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, stop);
-                var results = await client.SubmitManyAsync([.. numbers.Select(newJob)], stop);
+                var results = await client.TrySubmitManyAsync([.. numbers.Select(newJob)], stop);
                 if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } rejected)
                 {
                     throw rejected;

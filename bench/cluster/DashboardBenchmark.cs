@@ -67,7 +67,7 @@ internal static class DashboardBenchmark
             new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancellation },
             async (part, token) =>
             {
-                var results = await client.SubmitManyAsync(part, token);
+                var results = await client.TrySubmitManyAsync(part, token);
                 if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } rejected)
                 {
                     throw rejected;

@@ -69,7 +69,7 @@ internal sealed record KeyLoad(string Queue, int Keys, int Overrides)
             new ParallelOptions { MaxDegreeOfParallelism = Submitters, CancellationToken = cancellation },
             async (jobs, stop) =>
             {
-                var results = await client.SubmitManyAsync(jobs, stop);
+                var results = await client.TrySubmitManyAsync(jobs, stop);
                 if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } rejected)
                 {
                     throw rejected;

@@ -140,7 +140,7 @@ internal sealed class SubmitLoad(string[] endpoints)
     {
         var first = TakeJobNumbers(Block);
         JobRequest[] jobs = [.. Enumerable.Range(0, Block).Select(i => NewRequest(first + i))];
-        var results = await client.SubmitManyAsync(jobs, cancellation);
+        var results = await client.TrySubmitManyAsync(jobs, cancellation);
         if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } rejected)
         {
             throw new RpcException(new Status(StatusCode.Internal, rejected.Message));

@@ -39,7 +39,7 @@ internal static class TenantIsolationBenchmark
 
         using var large = client.InNamespace(SpikeWorkers.Namespace);
         var enough = ready + (MaxOthersPerSecond * ((jobs / JobsPerSecond) + 20));
-        await large.SubmitManyAsync(
+        await large.TrySubmitManyAsync(
             [.. Enumerable.Repeat(new JobRequest { Type = "spike", Queue = SpikeWorkers.Queue }, enough)],
             cancellation);
         using var workers = new WorkerProcesses(SpikeWorkers, string.Join(',', cluster.Endpoints), harness.Directory);

@@ -65,7 +65,7 @@ internal sealed class SchedDriver(string[] endpoints) : IDriver
 
     public async Task SubmitBatchAsync(Job[] jobs)
     {
-        var results = await _batchClient.SubmitManyAsync(Array.ConvertAll(jobs, ToRequest));
+        var results = await _batchClient.TrySubmitManyAsync(Array.ConvertAll(jobs, ToRequest));
         ThrowFirst(results.Select(static result => result.Error));
     }
 

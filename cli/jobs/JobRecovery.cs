@@ -47,7 +47,7 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             WhySkip(line, originals[i]) ?? WhyRejectQueue(line) ?? WhyReject(dependencies[i])
             ?? await WhyRejectDeadlineAsync(line.Job, stop)));
         var sent = lines.Index().Where(each => skips[each.Index] is null).ToArray();
-        var results = await context.Client.SubmitManyAsync(
+        var results = await context.Client.TrySubmitManyAsync(
             [.. sent.Select(each => CopyOf(each.Item.Job, dependencies[each.Index]))], stop);
         var next = 0;
         for (var i = 0; i < lines.Count; i++)

@@ -185,7 +185,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     }
 
     private async Task<(JobLine Line, SubmitResult Result)[]> SubmitRoundAsync(CancellationToken stop) =>
-        [.. _round.Zip(await commandContext.Client.SubmitManyAsync([.. _round.Select(static it => it.Job)], stop))];
+        [.. _round.Zip(await commandContext.Client.TrySubmitManyAsync([.. _round.Select(static it => it.Job)], stop))];
 
     private void Tally(JobLine line, SubmitResult result)
     {

@@ -7,7 +7,7 @@ namespace Sched.Cli.Jobs;
 internal sealed class RetryOptions
 {
     private readonly Option<int?> _attempts = CheckedOption.Number(
-        "--max-attempts", "N", "Number of attempts, including the first. Default: 12, within 22 hours.",
+        "--max-attempts", "N", "Number of attempts, including the first. Default: the queue's, or 12.",
         FieldRanges.RetryPolicy.MaxAttempts);
 
     private readonly Option<TimeSpan?> _backoff = CheckedOption.Span(
@@ -48,9 +48,8 @@ internal sealed class RetryOptions
         var (defaults, known) = (new RetryPolicy(), present ?? new RetryPolicy());
         var hasDelays = parsed.GetResult(_delays) is not null;
         var hasBackoff = (parsed.GetResult(_backoff) ?? parsed.GetResult(_maxBackoff)) is not null;
-        return new RetryPolicy
+        return (parsed.GetValue(_attempts) is { } attempts ? known with { MaxAttempts = attempts } : known) with
         {
-            MaxAttempts = parsed.GetValue(_attempts) ?? known.MaxAttempts,
             Backoff = parsed.GetValue(_backoff) ?? (hasDelays ? defaults : known).Backoff,
             BackoffMax = parsed.GetValue(_maxBackoff) ?? (hasDelays ? defaults : known).BackoffMax,
             Delays = parsed.GetValue(_delays) ?? (hasBackoff ? defaults : known).Delays,

@@ -5,8 +5,8 @@ using Sched.Sdk;
 namespace Sched.Cli.Queues;
 
 /// <summary>
-/// <c>queue put</c>: creates a queue or changes the given settings. The RPC replaces the whole policy, so the command
-/// reads the current policy first.
+/// <c>queue put</c>: creates a queue or changes the given settings. It reads the current policy first, because an
+/// option such as <c>--burst</c> is only part of a setting, and a leader of 1.0.0-rc.2 resets what a put omits.
 /// </summary>
 internal sealed class QueuePutCommand
 {
@@ -22,7 +22,7 @@ internal sealed class QueuePutCommand
         FieldRanges.QueueLimits.MaxConcurrency);
 
     private readonly Option<RateLimit?> _rate = CheckedOption.Rate(
-        "--rate", "Rate limit: maximum jobs started per period, spaced evenly. Default: no limit.");
+        "--rate", "Rate limit: maximum jobs started per period, spaced evenly. Also resets the burst. Default: none.");
 
     private readonly Option<int?> _burst = CheckedOption.Burst();
 

@@ -14,6 +14,7 @@ internal sealed class EngineState : IDisposable
         Runs = new RunTable(Context, ChunkPool);
         Queues = new QueueTable(Context, Records, ChunkPool, Runs);
         KeyVersions = new VersionTable(Context, Queues);
+        Answers = new AnswerTable(Context);
         KeySettings = new KeySettingsTable(Context, Queues);
         Undo = new UndoTable(Context, Queues);
         Pins = new PinTable(Context, Queues, Undo);
@@ -24,10 +25,11 @@ internal sealed class EngineState : IDisposable
         StateReserve = new ReservePool(Context, FamilyLimit.SavedStates, SavedStates.CountUsage);
         ReferenceReserve = new ReservePool(Context, FamilyLimit.WaitReferences, Waits.CountUsage);
         Families = new FamilyTable(Context, Runs, Pins, Waits, SavedStates, Claims, Precedence);
-        ReadyRuns = new ReadyRuns(Context, ChunkPool, Runs, Queues, KeySettings, Waits, SavedStates);
+        Marks = new BulkMarks(Context);
+        ReadyRuns = new ReadyRuns(Context, ChunkPool, Runs, Queues, KeySettings, Waits, SavedStates, Families, Marks);
         Leases = new LeaseTable(Context, Records, ChunkPool, Runs, Queues, ReadyRuns);
         Batches = new BatchTable(Context, Queues, Waits);
-        BulkOperations = new BulkTable(Context);
+        BulkOperations = new BulkTable(Context, Queues, Marks);
         History = new RunHistory(
             Context, Records, ChunkPool, Runs, Queues, Batches, BulkOperations, Waits, Pins, Families, Undo);
         TimeZones = new TimeZoneTable(Context);
@@ -46,6 +48,7 @@ internal sealed class EngineState : IDisposable
     public RunTable Runs { get; }
     public QueueTable Queues { get; }
     public VersionTable KeyVersions { get; }
+    public AnswerTable Answers { get; }
     public KeySettingsTable KeySettings { get; }
     public UndoTable Undo { get; }
     public PinTable Pins { get; }
@@ -56,6 +59,7 @@ internal sealed class EngineState : IDisposable
     public ReservePool StateReserve { get; }
     public ReservePool ReferenceReserve { get; }
     public FamilyTable Families { get; }
+    public BulkMarks Marks { get; }
     public ReadyRuns ReadyRuns { get; }
     public LeaseTable Leases { get; }
     public BatchTable Batches { get; }
@@ -92,6 +96,8 @@ internal sealed class EngineState : IDisposable
         Runs.Dispose();
         Queues.Dispose();
         KeyVersions.Dispose();
+        Answers.Dispose();
+        Marks.Dispose();
         ReadyRuns.Dispose();
         Leases.Dispose();
         Undo.Dispose();
@@ -125,13 +131,15 @@ internal sealed class EngineState : IDisposable
         (EngineSection.Changes, _) => [ScheduleChanges],
         (EngineSection.Rewinds, _) => [ClockRewinder],
         (EngineSection.BulkOperations, 1) => [BulkOperations],
-        (EngineSection.BulkOperations, _) => [BulkOperations, Undo],
+        (EngineSection.BulkOperations, 2) => [BulkOperations, Undo],
+        (EngineSection.BulkOperations, _) => [BulkOperations, Undo, Marks],
         (EngineSection.Audit, _) => [AuditLog],
         (EngineSection.Alerts, _) => [Alerts],
         (EngineSection.Notices, _) => [Notifications],
         (EngineSection.Tokens, _) => [Tokens],
         (EngineSection.Settings, _) => [Settings],
-        (EngineSection.Versions, _) => [KeyVersions],
+        (EngineSection.Versions, 1) => [KeyVersions],
+        (EngineSection.Versions, _) => [KeyVersions, Answers],
         _ => throw new ArgumentOutOfRangeException(nameof(section), section, "Unknown snapshot section."),
     };
 }

@@ -39,7 +39,7 @@ public sealed partial class JobEngine : IDisposable
 
         var (transitions, lookup) = (CreateTransitions(state), CreateLookup(state));
         _prefetcher = new RecordPrefetcher(entry, reads, runs, queues, leases, history);
-        var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
+        var uniqueKeys = new UniqueKeys(entry, reads, runs, savedStates, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
         _waitHandler = new WaitHandler(entry, runs, waits, pins, transitions);
         _rc1Migration = new Rc1Migration(entry, history, waits, savedStates, transitions);
@@ -58,9 +58,10 @@ public sealed partial class JobEngine : IDisposable
             entry, reads, runs, queues, ready, waits, families, transitions, uniqueKeys, JobMutationHandler);
         SubmitHandler = new SubmitHandler(
             entry, runs, queues, ready, history, scheduleRuns, batches, keyVersions, waits, savedStates, families,
-            claims, _admission, lookup, uniqueKeys, runFactory);
+            claims, state.Answers, _admission, lookup, uniqueKeys, runFactory);
         ScheduleHandler = new ScheduleHandler(
-            entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, firing);
+            entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, savedStates,
+            firing);
         OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, state.TimeZones);
         CalendarHandler = new CalendarHandler(entry, queues, schedules);
         GrantHandler = new GrantHandler(entry, runs, queues, ready, leases, transitions);
@@ -77,7 +78,7 @@ public sealed partial class JobEngine : IDisposable
 
         Clock = new ClockQueries(entry, runs);
         DueRunQueries = new DueQueries(runs, queues, schedules, TimeAdvanceHandler);
-        Namespaces = new NamespaceQueries(entry, queues, keyVersions);
+        Namespaces = new NamespaceQueries(entry, queues, keyVersions, state.Answers);
         Queues = new QueueQueries(entry, queues, ready);
         Keys = new KeyQueries(runs, queues, ready, keySettings);
         Runs = new RunQueries(store, runs, lookup);
@@ -91,7 +92,7 @@ public sealed partial class JobEngine : IDisposable
         Calendars = new CalendarQueries(schedules.Calendars, CalendarHandler);
         Batches = new BatchQueries(batches);
         Waits = new WaitQueries(runs, queues, ready, waits, pins, savedStates, families);
-        BulkOperations = new BulkOperationQueries(entry, bulk, state.Undo);
+        BulkOperations = new BulkOperationQueries(entry, queues, bulk, state.Marks, state.Undo);
         Cluster = new ClusterQueries(state.Tokens, state.Settings, state.Alerts, state.Notifications, state.AuditLog);
         Memory = new MemoryQueries(state.ChunkPool, queues, schedules);
     }
@@ -266,7 +267,8 @@ public sealed partial class JobEngine : IDisposable
             JobMutationHandler, transitions, State.Undo);
         return new BulkOperationHandler(
             _applyContext, State.Runs, State.Queues, State.Leases, State.History, State.Batches, lookup,
-            JobMutationHandler, State.BulkOperations, State.Undo, undoHandler);
+            JobMutationHandler, State.BulkOperations, State.Marks, State.Undo, undoHandler,
+            new BulkSelection(_applyContext, State.Queues, lookup, State.Undo));
     }
 
     // The order of the timed parts and of the cleanups affects the results.
@@ -282,7 +284,7 @@ public sealed partial class JobEngine : IDisposable
         [
             State.TimeZones.DiscardExpiredUpload, State.ScheduleChanges.RemoveExpired,
             State.BulkOperations.RemoveExpired, State.Undo.RemoveExpired, queues.PurgeDeletedQueues,
-            new WheelSweeper(runs, schedules).SweepIfTooManyStaleTickets,
+            new WheelSweeper(runs, schedules).SweepIfTooManyStaleTickets, State.Answers.RemoveExpired,
         ];
         return new TimeAdvanceHandler(
             _applyContext, runs, State.History, State.ClockRewinder, State.KeySettings, State.Undo,
@@ -304,6 +306,11 @@ public sealed partial class JobEngine : IDisposable
     // Converts the state before the commands of the first entry that has new rules.
     private void MigrateFrom(Rules earlier)
     {
+        if (Rules.HasNamespaceHistories && !earlier.HasNamespaceHistories)
+        {
+            State.History.DivideAmongNamespaces();
+        }
+
         if (earlier == Rules.Rc1)
         {
             _rc1Migration.Run();

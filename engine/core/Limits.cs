@@ -632,7 +632,13 @@ public static class Limits
     public const long MaxOutcomesPerQueue = 1_000_000;
 
     /// <summary>
-    /// A finished job is evicted after this many newer ones in the cluster, unless it can be requeued.
+    /// The outcomes that a namespace keeps. Beyond them its oldest are evicted, unless their jobs can be requeued.
     /// </summary>
+    public const long MaxOutcomesPerNamespace = 20_000_000;
+
+    /// <summary>History pages, and so lists, reach back this many outcomes, or an hour if that is more.</summary>
     public const long MaxOutcomesPerCluster = 20_000_000;
+
+    /// <summary>The answers that the cluster keeps for retried calls. Each needs about 50 bytes of memory.</summary>
+    public const long MaxAnswers = 500_000;
 }

@@ -23,7 +23,7 @@ public readonly record struct QueueView(
     public long KeyThrottledRunCount { get; init; }
 
     /// <summary>The policy for runs that specify no options.</summary>
-    public RunPolicy EffectivePolicy => DefaultPolicy.WithQueueDefaults(RunPolicy.Default);
+    public RunPolicy EffectivePolicy => DefaultPolicy.WithDefaults();
 
     /// <summary>The number of attempts that have failed since the queue's last successful run.</summary>
     public long ConsecutiveFailures { get; init; }
@@ -388,6 +388,7 @@ public sealed record SessionView(
     long LeasedBytes)
 {
     public bool IsExpiring { get; init; }
+    public bool IsDrained { get; init; }
     public long OpenedAtMs { get; init; }
     public string WorkerVersion { get; init; } = "";
 

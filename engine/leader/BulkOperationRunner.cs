@@ -47,7 +47,7 @@ internal sealed partial class BulkOperationRunner(
             // Namespaces take turns, and so do the operations of each, so that a small operation does not wait for a
             // large one to finish.
             foreach (var operation in running.GroupBy(static each => each.StartCommand.Namespace)
-                .Select(own => own.ElementAt((int)(round % own.Count()))).ToArray())
+                .Select(WithoutWaitingUndos).Select(own => own[round % own.Length]).ToArray())
             {
                 try
                 {
@@ -91,6 +91,12 @@ internal sealed partial class BulkOperationRunner(
 
         _isLoopRunning = false;
     }
+
+    // An undo waits for its namespace's cancels and deletes, because it must restore no job that they select.
+    private static BulkView[] WithoutWaitingUndos(IEnumerable<BulkView> own) =>
+        own.Any(static each => each.StartCommand is { Change.IsRemoval: true, Scope.BatchNumber: 0 })
+            ? [.. own.Where(static each => each.StartCommand.Change.Kind != BulkKind.Undo)]
+            : [.. own];
 
     private bool HasFailedToApply(BulkView operation) =>
         failedRequests().Contains(RequestFingerprint.Compute(new BulkStep(operation.Number, 0, [], default)));

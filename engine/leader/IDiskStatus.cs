@@ -14,6 +14,9 @@ public interface IDiskStatus
     /// </summary>
     bool IsFull { get; }
 
+    /// <summary>The namespaces for which planning stops already, because they are filling the disks.</summary>
+    IReadOnlyCollection<string> FillingNamespaces => [];
+
     /// <summary>
     /// True while a node needs checkpoints to free disk space. Checkpoints require new log entries, so an idle leader
     /// then proposes AdvanceTime every two seconds.

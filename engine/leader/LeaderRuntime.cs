@@ -63,7 +63,10 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         (_random, _options, _logger) = (random, options, logger);
         _backgroundTasks = new BackgroundTasks(scheduler, time, RestartAfterError);
         _clock = new LeaderClock(time, options.MemberClocks);
-        _proposalLanes = new ProposalLanes(log, _backgroundTasks, _clock, options, logger);
+        _proposalLanes = new ProposalLanes(log, _backgroundTasks, _clock, options, logger)
+        {
+            RecentWrites = new RecentWrites(time),
+        };
         _timeAdvancer = new TimeAdvancer(_clock, _proposalLanes, _backgroundTasks, options.DiskStatus);
         _dispatcher = new Dispatcher(host, _proposalLanes, options);
         _prefetcher = new PayloadPrefetcher(host, _dispatcher, payloads, _clock, _backgroundTasks, logger);
@@ -205,6 +208,9 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// </summary>
     public Task WhenNextBlockPlannedAsync() => _scheduleDriver.WhenNextBlockPlannedAsync();
 
+    /// <inheritdoc cref="ScheduleDriver.PlanForPause"/>
+    public void PlanForPause(long scheduleId) => _scheduleDriver.PlanForPause(scheduleId);
+
     /// <inheritdoc cref="ScheduleDriver.ListFailures"/>
     public PlanningFailure[] ListPlanningFailures() => _scheduleDriver.ListFailures();
 
@@ -213,6 +219,9 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
 
     /// <inheritdoc cref="ScheduleDriver.AbandonDefinitionAsync"/>
     public Task AbandonDefinitionAsync(PlanningFailure failure) => _scheduleDriver.AbandonDefinitionAsync(failure);
+
+    /// <inheritdoc cref="RecentWrites"/>
+    public long CountRecentBytes(string ns) => _proposalLanes.RecentWrites.Get(ns);
 
     public async ValueTask DisposeAsync()
     {

@@ -200,7 +200,7 @@ internal sealed class DashboardDemo(HarnessRun harness, LocalCluster cluster, Sh
             }
         }
 
-        await _client.SubmitManyAsync(jobs, cancellation);
+        await _client.TrySubmitManyAsync(jobs, cancellation);
     }
 
     private static JobRequest NewJob(string type, string queue, int order) => new()
@@ -219,7 +219,7 @@ internal sealed class DashboardDemo(HarnessRun harness, LocalCluster cluster, Sh
     private async Task GoOnAsync(CancellationToken cancellation)
     {
         var tonight = clock.Present.UtcDateTime.Date.AddHours(26);
-        await _client.SubmitManyAsync(
+        await _client.TrySubmitManyAsync(
             [.. Enumerable.Range(0, 4_000).Select(i => NewJob("newsletter", "mail", i) with { Due = tonight })],
             cancellation);
         try

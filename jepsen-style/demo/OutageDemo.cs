@@ -78,7 +78,7 @@ internal sealed class OutageDemo(HarnessRun harness, LocalCluster cluster, int m
     private async Task SubmitAsync(SchedClient client, CancellationToken cancellation)
     {
         var once = new RetryPolicy { MaxAttempts = 1 };
-        var results = await client.SubmitManyAsync(
+        var results = await client.TrySubmitManyAsync(
             [
                 .. Enumerable.Range(0, mails).Select(number => new JobRequest
                 {

@@ -103,7 +103,7 @@ internal sealed class RestoreDemo(HarnessRun harness, LocalCluster cluster, int 
     private static async Task SubmitAsync(
         SchedClient client, string kind, int count, TimeSpan delay, CancellationToken cancellation)
     {
-        var results = await client.SubmitManyAsync(
+        var results = await client.TrySubmitManyAsync(
             [
                 .. Enumerable.Range(0, count).Select(number => new JobRequest
                 {

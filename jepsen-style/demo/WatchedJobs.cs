@@ -46,7 +46,7 @@ internal sealed class WatchedJobs(HarnessRun harness, LocalCluster cluster, Work
     {
         foreach (var duesUs in allDuesUs.Chunk(JobsPerCall))
         {
-            var results = await _client.SubmitManyAsync([.. duesUs.Select(NewJob)], cancellation);
+            var results = await _client.TrySubmitManyAsync([.. duesUs.Select(NewJob)], cancellation);
             foreach (var (result, dueUs) in results.Zip(duesUs))
             {
                 Histories.Add(new RequestedJob(result.Id, dueUs, Acknowledged: result.Job is not null));

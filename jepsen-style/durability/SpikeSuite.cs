@@ -85,7 +85,7 @@ internal sealed class SpikeSuite(string schedd)
                 .. Enumerable.Range(group * DueJobsPerGroup * Gap, DueJobsPerGroup * Gap).Select(i =>
                     NewJob($"job-{i}") with { Id = $"job-{i}", Key = $"k{i % 7}", Due = due.AddDays(i % Gap) }),
             ];
-            ThrowIfAny((await client.SubmitManyAsync(jobs)).Select(static result => result.Error));
+            ThrowIfAny((await client.TrySubmitManyAsync(jobs)).Select(static result => result.Error));
             expected.UnionWith(jobs.Where(job => job.Due == due).Select(static job => job.Id!));
             expected.UnionWith(await PutSchedulesAsync(client, group, due, "old"));
         }

@@ -46,7 +46,7 @@ internal sealed class FrozenDiskScenario(string schedd) : IGrayScenario
                 return JobResult.Success();
             }).RunAsync(stop.Token);
         var jobs = Enumerable.Range(1, Jobs).Select(static _ => new JobRequest { Type = "t", Queue = Queue });
-        await client.SubmitManyAsync([.. jobs], cancellation);
+        await client.TrySubmitManyAsync([.. jobs], cancellation);
         await Eventually.HoldsAsync(() => starts.Count == Jobs, Timeout);
 
         TimeSpan slowest;

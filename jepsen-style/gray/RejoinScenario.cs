@@ -81,7 +81,7 @@ internal sealed class RejoinScenario(string schedd) : IGrayScenario
         };
         for (var left = jobs; left > 0; left -= JobsTogether)
         {
-            await client.SubmitManyAsync([.. Enumerable.Repeat(job, JobsTogether)], cancellation);
+            await client.TrySubmitManyAsync([.. Enumerable.Repeat(job, JobsTogether)], cancellation);
         }
     }
 

@@ -145,9 +145,14 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     private void CheckFullNamespaces()
     {
-        foreach (var ns in node.Host.Read(static engine => engine.Namespaces.NamesAtQuota))
+        foreach (var ns in node.Host.Read(static engine => engine.Namespaces.NamesAtQuota)
+            .Union(node.Status.RejectedNamespaces.Keys))
         {
-            _detectedAlerts.Add(new DetectedAlert(new AlertKey(ns, NamespaceFull, ""), 0));
+            var cause = node.Status.RejectedNamespaces.GetValueOrDefault(ns)?.Error.Message ?? "";
+            _detectedAlerts.Add(new DetectedAlert(new AlertKey(ns, NamespaceFull, ""), 0)
+            {
+                LookUpCause = () => Task.FromResult(new AlertCause(cause)),
+            });
         }
     }
 

@@ -124,6 +124,8 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 $"Queue '{subject}' is paused, which blocks the next runs of its schedules.{alert.Cause}",
                 "Its jobs are retained.",
                 ShellCommand.For(subject, ns, "queue resume")),
+            NamespaceFull when alert.Cause.Length > 0 =>
+                (alert.Cause, "Smaller namespaces are not affected.", "schedctl namespace list"),
             NamespaceFull => FormatFullNamespace(ns),
             NamespaceThrottled => FormatThrottling(alert, ns),
             RunsSkipped => FormatSkippedRuns(ns, subject),

@@ -63,7 +63,7 @@ internal sealed class ForwardedRequestHandler(
             var principal = authenticator.AuthenticateForwarded(context, submit.Token);
             var ns = MethodPermissions.ResolveNamespace(submit.Request, principal);
             var name = CallerHeaders.AppendForwardingMember(context, submit.Caller);
-            var caller = authenticator.CreateCaller(principal, name) with { Namespace = ns };
+            var caller = authenticator.CreateCaller(principal, name, submit.Call) with { Namespace = ns };
             ApiErrors.ThrowIf(MethodPermissions.Authorize(MethodPermissions.SubmitJobAccess, caller.Principal, ns));
             await tokens.ThrowIfRevokedAsync(caller.Principal, context.CancellationToken);
             ApiErrors.ThrowIf(UnknownFieldValidator.Validate(submit.Request));

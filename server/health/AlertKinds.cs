@@ -166,10 +166,11 @@ internal static class AlertKinds
     public const string DependentsBlocked = "DEPENDENTS_BLOCKED";
 
     /// <summary>
-    /// A namespace has reached its quota of jobs or bytes. Submissions fail with <c>QUOTA_EXCEEDED</c>.
+    /// A namespace has reached its quota of jobs or bytes, or is filling the disks or the memory. Its submissions fail.
     /// </summary>
     /// <remarks>
-    /// Find the program that submits the jobs, or <see href="docs/operate/namespaces.md">raise the quota</see>.
+    /// Find the program that submits the jobs, add capacity, or
+    /// <see href="docs/operate/namespaces.md">raise the quota</see>.
     /// </remarks>
     public const string NamespaceFull = "NAMESPACE_FULL";
 

@@ -151,7 +151,8 @@ internal static class BlockRequestConverter
         var (hashes, lengths) = (new byte[count * JobBlock.BytesPerHash], new byte[count * JobBlock.BytesPerLength]);
         var bodies = new ArrayBufferWriter<byte>(block.Payloads.Length + (count * 12));
         var body = new ArrayBufferWriter<byte>(1_024);
-        var hash = ContentHash.CreateJobHasher(in common, requests.QueueNames[common.QueueIndex]);
+        var hash = ContentHash.CreateJobHasher(
+            requests.WithDefaultAttempts(block.Common, in common), requests.QueueNames[common.QueueIndex]);
         var payloads = block.Payloads.Span;
         for (var (i, start) = (0, 0); i < count; start += block.Lengths[i++])
         {

@@ -32,7 +32,7 @@ internal sealed partial class JobEndpoint
 
             // An operator may continue any batch. Other callers get one error for all batches that are not theirs.
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var requests = new JobRequestConverter(epoch, caller, ns) { ContentHashOwnerId = 0 };
+            var requests = new JobRequestConverter(epoch, caller, ns, node.FeatureLevel) { ContentHashOwnerId = 0 };
             ThrowIf(requests.ValidateAndConvert(job, "batch", out var spec));
             ThrowIf(await _jobLookup.GetOpenBatchRejectionAsync(ns, request.Name, context.CancellationToken));
             var open = new OpenBatch(ns, spec with { QueueIndex = 0 })

@@ -112,7 +112,7 @@ internal sealed partial class JobEndpoint
 
     // While the cluster rejects new work, it also rejects a cancellation that would only add a version.
     private ApiError? FindVersionRejection(CancelByKey cancel) =>
-        cancel.Version == 0 || node.NewWorkRejection is not { } rejection
+        cancel.Version == 0 || node.GetNewWorkRejection(cancel.Namespace) is not { } rejection
         || node.Host.Read(engine => engine.Namespaces.HasKeyVersion(cancel.Namespace, cancel.Key.Span, cancel.Owner))
             ? null
             : rejection;

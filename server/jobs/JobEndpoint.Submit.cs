@@ -19,6 +19,8 @@ internal sealed partial class JobEndpoint
 
     private static readonly string[] SingleJobField = ["job"];
 
+    private readonly QuotaPrecheck _quotaPrecheck = new(node);
+
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
     public Task<SubmitJobResponse> SubmitAsCallerAsync(
         SubmitJobRequest request, Caller caller, CancellationToken token) =>
@@ -29,7 +31,8 @@ internal sealed partial class JobEndpoint
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         var job = request.Job ?? throw InvalidField("job", "it is missing.").ToException();
-        var submission = new Submission(node, ns, caller, await node.GetEpochUnixMsAsync(token), [job]);
+        var epoch = await node.GetEpochUnixMsAsync(token);
+        var submission = new Submission(node, ns, caller, epoch, node.FeatureLevel, [job]);
         await CheckAsync(submission, SingleJobField, token);
         await SubmitAsync(submission, token);
         ThrowIf(submission[0].Error);
@@ -47,7 +50,7 @@ internal sealed partial class JobEndpoint
         {
             BlockRequestConverter.ThrowIfInvalid(block);
             ThrowIf(request.Jobs.Count > 0 ? InvalidField("jobs", "set either jobs or block, not both.") : null);
-            var common = new Submission(node, ns, caller, epoch, [block.Common]);
+            var common = new Submission(node, ns, caller, epoch, node.FeatureLevel, [block.Common]);
             await CheckAsync(common, SingleJobField, token);
             if (await TrySubmitBlockAsync(common, block) is { } response)
             {
@@ -62,7 +65,7 @@ internal sealed partial class JobEndpoint
         }
 
         RequestDefaults.ValidateItemCount("jobs", jobs.Count);
-        var submission = new Submission(node, ns, caller, epoch, jobs);
+        var submission = new Submission(node, ns, caller, epoch, node.FeatureLevel, jobs);
         await CheckAsync(submission, Submission.ListFields, token);
         await SubmitAsync(submission, token);
         return submission.ToResponse();
@@ -91,6 +94,7 @@ internal sealed partial class JobEndpoint
             {
                 var part = submission.BeginPart(start, end);
                 part = await AdmitAsync(submission, part, resolver, reservation?.Rejection, token);
+                part = await _quotaPrecheck.TryRejectAsync(submission, part, token) ? [] : part;
                 await ProposePartAsync(submission, part, resolver);
                 hasProposed |= part.Count > 0;
             }
@@ -106,7 +110,8 @@ internal sealed partial class JobEndpoint
     // Proposes a block without expanding it. Returns null if its jobs may be rejected individually before that.
     private async Task<SubmitJobsResponse?> TrySubmitBlockAsync(Submission common, V1.JobBlock block)
     {
-        if (!common.IsOpen(0) || block.Common.After is not null || _jobLookup.MayRejectSubmits
+        if (!common.IsOpen(0) || block.Common.After is not null || _jobLookup.MayRejectSubmits(common.Namespace)
+            || _quotaPrecheck.FindFullQuota(common.Namespace, in common.Specs[0]) != ResultCode.Done
             || (block.Keys.Count > 0 && node.Runtime.FeatureLevel < FeatureLevels.Version1)
             || BlockRequestConverter.TryConvertToEngineBlock(block, in common.Specs[0], common.Converter)
                 is not { } jobs)
@@ -166,14 +171,15 @@ internal sealed partial class JobEndpoint
             part.ForEach(i => specs[i] = resolver.Resolve(jobs[i], specs[i], submission.FindRejectedDependency(i)));
         }
 
-        var capacityError = (submission.CapacityError ??= _jobLookup.SubmitRejectionError) ?? limitError;
-        if (part.Count == 0 || (capacityError is null && !_jobLookup.MayRejectSubmits))
+        submission.CapacityError ??= _jobLookup.GetSubmitRejection(submission.Namespace);
+        var capacityError = submission.CapacityError ?? limitError;
+        if (part.Count == 0 || (capacityError is null && !_jobLookup.MayRejectSubmits(submission.Namespace)))
         {
             return part;
         }
 
         var rejections = await _jobLookup.GetSubmitRejectionsAsync(
-            submission.Namespace, submission.GetSpecs(part), capacityError, token);
+            submission.Namespace, submission.GetSpecs(part), capacityError, token, submission.Call);
         var isWholeRequest = limitError is null && rejections.Count(static each => each is not null) == jobs.Count;
         ThrowIf(isWholeRequest ? rejections[0] : null);
         foreach (var (i, rejection) in part.Zip(rejections).Where(static each => each.Second is not null))

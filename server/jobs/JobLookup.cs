@@ -19,17 +19,17 @@ internal sealed class JobLookup(Replica node)
     private readonly JobMessageBuilder _messageBuilder = new(node);
 
     /// <summary>False if <see cref="GetSubmitRejectionsAsync"/> has no reason to reject a job now.</summary>
-    public bool MayRejectSubmits =>
-        node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt || SubmitRejectionError is not null;
+    public bool MayRejectSubmits(string ns) =>
+        node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt || GetSubmitRejection(ns) is not null;
 
     /// <summary>
     /// The error to return for new submissions; null if they are accepted. A development node that is inspecting a
     /// backup rejects submissions, because its data directory is temporary.
     /// </summary>
-    public ApiError? SubmitRejectionError =>
+    public ApiError? GetSubmitRejection(string ns) =>
         node.Settings.IsDev && node.Host.Read(static engine => engine.IsPaused)
             ? ApiErrors.CannotResumeDevRestore()
-            : node.NewWorkRejection;
+            : node.GetNewWorkRejection(ns);
 
     public async Task<Job?> FindJobAsync(string ns, string id, long epochUnixMs, ServerCallContext context) =>
         await _messageBuilder.BuildIfVisibleAsync(
@@ -151,8 +151,9 @@ internal sealed class JobLookup(Replica node)
     /// <param name="jobs">The jobs.</param>
     /// <param name="capacityError">The error for jobs that do not exist yet; null if there is capacity.</param>
     /// <param name="token">Cancels the reads.</param>
+    /// <param name="call">See <see cref="SubmitJobs.Call"/>.</param>
     public async Task<ApiError?[]> GetSubmitRejectionsAsync(
-        string ns, IReadOnlyList<NewJob> jobs, ApiError? capacityError, CancellationToken token)
+        string ns, IReadOnlyList<NewJob> jobs, ApiError? capacityError, CancellationToken token, long call = 0)
     {
         var rejections = new ApiError?[jobs.Count];
         if (node.Runtime.FailedRequestHashes() is { Count: > 0 } failed)
@@ -179,7 +180,9 @@ internal sealed class JobLookup(Replica node)
         var (number, hashKey) = FindNamespace(ns);
         for (var i = 0; i < rejections.Length; i++)
         {
-            rejections[i] ??= await IsDuplicateSubmitAsync(number, hashKey, jobs[i]) ? null : capacityError;
+            var isRepeated = node.Host.Read(engine => engine.Namespaces.HasAnswer(number, call, jobs[i]))
+                || await IsDuplicateSubmitAsync(number, hashKey, jobs[i]);
+            rejections[i] ??= isRepeated ? null : capacityError;
         }
 
         return rejections;
@@ -190,7 +193,7 @@ internal sealed class JobLookup(Replica node)
     /// </summary>
     public async Task<ApiError?> GetOpenBatchRejectionAsync(string ns, string name, CancellationToken token)
     {
-        if (SubmitRejectionError is not { } rejection)
+        if (GetSubmitRejection(ns) is not { } rejection)
         {
             return null;
         }

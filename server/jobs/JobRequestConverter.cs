@@ -12,7 +12,8 @@ namespace Sched.Server.Jobs;
 /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
 /// <param name="caller">The submitter.</param>
 /// <param name="ns">The jobs' namespace.</param>
-internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, string ns)
+internal sealed class JobRequestConverter(
+    long epochUnixMs, Caller caller, string ns, int featureLevel = FeatureLevels.Version1Rc3)
 {
     private readonly List<string> _queueNames = [];
     private readonly Dictionary<string, int> _queueIndexByName = new(StringComparer.Ordinal);
@@ -74,6 +75,26 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     /// </summary>
     public static string GetFullJobId(WireSpec job) =>
         job.Batch.Length == 0 || job.Id.Length == 0 ? job.Id : $"{job.Batch}/{job.Id}";
+
+    /// <summary>
+    /// The job as feature level 2 stores it, with 12 attempts in each retry policy that omits them. Hashes cover this
+    /// form, so that a submission is still a duplicate after the upgrade.
+    /// </summary>
+    public NewJob WithDefaultAttempts(WireSpec job, in NewJob converted) => !HasRetryPolicy(job)
+        ? converted
+        : converted with
+        {
+            Spec = converted.Spec with
+            {
+                Policy = PolicyMapper.ToRunPolicy(job),
+                OnSuccess = EncodeFollowUpTemplate(job.OnSuccess, inheritsAttempts: false),
+                OnDead = EncodeFollowUpTemplate(job.OnDead, inheritsAttempts: false),
+            },
+        };
+
+    /// <summary>Whether the job or any of its follow-ups has a retry policy.</summary>
+    public static bool HasRetryPolicy(WireSpec? job) =>
+        job is not null && (job.Retry is not null || HasRetryPolicy(job.OnSuccess) || HasRetryPolicy(job.OnDead));
 
     private static ApiError? ValidateJob(WireSpec job, string field) => ValidateTotalSize(job, field)
         ?? (ValidateFields(job, field)
@@ -195,12 +216,12 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
             QueueIndex = GetOrAddQueueIndex(queue),
             DueMs = GetDueOrDelayMs(job),
             DueIsDelay = job.WhenCase != WireSpec.WhenOneofCase.Due,
-            Spec = ToEngineSpec(job, body, timeZone, lineage),
+            Spec = ToEngineSpec(job, body, featureLevel >= FeatureLevels.Version1Rc3, timeZone, lineage),
         };
         var hash = job.Batch.Length == 0
             ? ContentHash.MixInOwner(
                 ContentHashOwnerId,
-                ContentHash.CreateJobHasher(in spec, queue)(
+                ContentHash.CreateJobHasher(WithDefaultAttempts(job, in spec), queue)(
                     spec.DueMs, spec.Spec.Key.Span, JobBody.WithoutTraceContext(spec.Spec.Body).Span))
             : ContentHash.ComputeForBatchJob(job.Type, queue);
         JobBody.WriteOwner(body, owner);
@@ -208,7 +229,8 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
     }
 
     private Engine.JobSpec ToEngineSpec(
-        WireSpec job, ArrayBufferWriter<byte> body, string timeZone = "", JobLineage? lineage = null)
+        WireSpec job, ArrayBufferWriter<byte> body, bool inheritsAttempts, string timeZone = "",
+        JobLineage? lineage = null)
     {
         new JobBody(job.Type, job.ContentType, SortByKey(job.Headers), SortByKey(job.Labels), job.Payload.Memory)
         {
@@ -219,18 +241,18 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
         return new Engine.JobSpec
         {
             Priority = job.HasPriority ? (byte)job.Priority : Limits.DefaultPriority,
-            Policy = PolicyMapper.ToRunPolicy(job),
+            Policy = PolicyMapper.ToRunPolicy(job, inheritsAttempts),
             Key = Encoding.UTF8.GetBytes(job.Key),
             StartDeadlineMs = job.StartDeadline is null ? 0 : Times.ToMsRoundedUp(job.StartDeadline),
             Unique = job.Unique is null ? null : PolicyMapper.ToUniqueRule(job.Unique, caller.GetUniqueKeyOwner(ns)),
-            OnSuccess = EncodeFollowUpTemplate(job.OnSuccess),
-            OnDead = EncodeFollowUpTemplate(job.OnDead),
+            OnSuccess = EncodeFollowUpTemplate(job.OnSuccess, inheritsAttempts),
+            OnDead = EncodeFollowUpTemplate(job.OnDead, inheritsAttempts),
             After = ResumeRequests.Encode(job.After),
             Body = body.WrittenMemory,
         };
     }
 
-    private ReadOnlyMemory<byte> EncodeFollowUpTemplate(WireSpec? next)
+    private ReadOnlyMemory<byte> EncodeFollowUpTemplate(WireSpec? next, bool inheritsAttempts)
     {
         if (next is null)
         {
@@ -239,7 +261,7 @@ internal sealed class JobRequestConverter(long epochUnixMs, Caller caller, strin
 
         var (template, isDelay) = (new ArrayBufferWriter<byte>(), next.WhenCase != WireSpec.WhenOneofCase.Due);
         var dueMs = GetDueOrDelayMs(next) + (isDelay ? 0 : epochUnixMs);
-        new FollowUpTemplate(next.Queue, dueMs, isDelay, ToEngineSpec(next, new())).Write(template);
+        new FollowUpTemplate(next.Queue, dueMs, isDelay, ToEngineSpec(next, new(), inheritsAttempts)).Write(template);
         return template.WrittenMemory;
     }
 

@@ -16,7 +16,9 @@ internal static class PolicyMapper
     private const long DefaultRatePeriodMs = 1_000;
 
     /// <summary>Null if the job uses its queue's policy.</summary>
-    public static RunPolicy? ToRunPolicy(WireSpec job)
+    /// <param name="job">The job.</param>
+    /// <param name="inheritsAttempts">Whether a retry policy without attempts gets the queue's, and not 12.</param>
+    public static RunPolicy? ToRunPolicy(WireSpec job, bool inheritsAttempts = false)
     {
         var isAtMostOnce = job.Delivery == V1.Delivery.AtMostOnce;
         if (job.Retry is null && job.RunTimeout is null && !isAtMostOnce)
@@ -24,8 +26,10 @@ internal static class PolicyMapper
             return null;
         }
 
-        return (job.Retry is null ? RunPolicy.Unset : ToRunPolicy(job.Retry)) with
+        var policy = job.Retry is null ? RunPolicy.Unset : ToRunPolicy(job.Retry);
+        return policy with
         {
+            MaxAttempts = inheritsAttempts ? job.Retry?.MaxAttempts ?? 0 : policy.MaxAttempts,
             RunTimeoutMs = ToRunTimeoutMs(job.RunTimeout),
             Delivery = isAtMostOnce ? Engine.Delivery.AtMostOnce : Engine.Delivery.AtLeastOnce,
         };
@@ -71,7 +75,7 @@ internal static class PolicyMapper
     /// <summary>Null if the job uses its queue's retry policy.</summary>
     public static RetryPolicy? ToRetryMessage(RunPolicy policy)
     {
-        if (policy.MaxAttempts == 0)
+        if (policy is { MaxAttempts: 0, HasDelays: false, MaxAgeMs: 0 })
         {
             return null;
         }

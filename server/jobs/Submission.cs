@@ -11,7 +11,8 @@ namespace Sched.Server.Jobs;
 /// result. This class keeps a job from overtaking a job that a limit has rejected, and from being accepted
 /// without its dependency.
 /// </summary>
-internal sealed class Submission(Replica node, string ns, Caller caller, long epochUnixMs, IList<V1.JobSpec> jobs)
+internal sealed class Submission(
+    Replica node, string ns, Caller caller, long epochUnixMs, int featureLevel, IList<V1.JobSpec> jobs)
 {
     // Validating this many follow-ups and dependencies takes a few milliseconds, while the leader does nothing else.
     private const int ItemsValidatedPerYield = 500;
@@ -41,7 +42,10 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
     /// <summary>The valid jobs in the engine's form, by position.</summary>
     public NewJob[] Specs { get; } = new NewJob[jobs.Count];
 
-    public JobRequestConverter Converter { get; } = new(epochUnixMs, caller, ns);
+    public JobRequestConverter Converter { get; } = new(epochUnixMs, caller, ns, featureLevel);
+
+    /// <inheritdoc cref="SubmitJobs.Call"/>
+    public long Call { get; init; } = featureLevel >= FeatureLevels.Version1Rc3 ? caller.RequestNumber : 0;
 
     public Restrictions Restrictions { get; set; }
 
@@ -142,7 +146,7 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
         var code = _limitRejections is null ? ResultCode.Done : FindBlockingRejection(position);
         if (code != ResultCode.Done)
         {
-            Reject(position, Errors.FromResultCode(code, jobs[position].Id, jobs[position].Queue)!, code);
+            Reject(position, code);
         }
 
         return code != ResultCode.Done;
@@ -156,6 +160,10 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
         .Where(dependency => _results[dependency].Response is null or { Superseded: true })
         .Select(dependency => JobRequestConverter.GetFullJobId(jobs[dependency]))
         .FirstOrDefault();
+
+    /// <summary>Rejects a job for a limit, as the engine would.</summary>
+    public void Reject(int position, ResultCode code) =>
+        Reject(position, Errors.FromResultCode(code, jobs[position].Id, jobs[position].Queue)!, code);
 
     /// <summary>Rejects a job. If the code is that of a limit, the job blocks later jobs.</summary>
     public void Reject(int position, ApiError error, ResultCode code = ResultCode.None)
@@ -185,7 +193,7 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
         }
 
         // The request's other jobs may be rejected, or be in other parts. Their queue names could outweigh these jobs.
-        var submit = new SubmitJobs(ns, Queues, specs) { Restrictions = Restrictions };
+        var submit = new SubmitJobs(ns, Queues, specs) { Restrictions = Restrictions, Call = Call };
         return Queues.Length > specs.Length ? submit.Slice(..) : submit;
     }
 
@@ -209,7 +217,7 @@ internal sealed class Submission(Replica node, string ns, Caller caller, long ep
     }
 
     /// <summary>Returns a submission of other jobs by the same caller.</summary>
-    public Submission WithJobs(IList<V1.JobSpec> others) => new(node, ns, caller, epochUnixMs, others);
+    public Submission WithJobs(IList<V1.JobSpec> others) => new(node, ns, caller, epochUnixMs, featureLevel, others);
 
     public SubmitJobsResponse ToResponse() => new()
     {

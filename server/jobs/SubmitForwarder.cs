@@ -61,6 +61,7 @@ internal sealed class SubmitForwarder
             Caller = caller.DisplayName,
             Token = caller.Principal.Token.Id,
             Request = request,
+            Call = caller.RequestNumber,
             TraceParent = NodeTracing.CurrentTraceParent ?? "",
         });
         try

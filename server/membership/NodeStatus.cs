@@ -26,6 +26,10 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     /// <summary>True while this node has no memory for new jobs. Set by <c>MemoryMonitor</c>.</summary>
     public bool IsMemoryFull { get; set; }
 
+    /// <summary>The namespaces that are filling the cluster. Set by the leader's <c>MarginMonitor</c>.</summary>
+    public IReadOnlyDictionary<string, NamespaceRejection> RejectedNamespaces { get; set; } =
+        new Dictionary<string, NamespaceRejection>();
+
     /// <summary>True while there are API tokens, but none can be read. Set by <c>TokenLookup</c>.</summary>
     public bool AreTokensUnreadable { get; set; }
 

@@ -40,8 +40,8 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
 
     public required IRecordReader RecordReader { get; init; }
 
-    /// <summary>Keeps a declaration from turning a queue's ordering on while a put is keeping the old one.</summary>
-    public RequestLocks QueueOrderingLocks { get; } = new();
+    /// <summary>Keeps a queue's settings unchanged between a put's read and its write.</summary>
+    public RequestLocks QueueLocks { get; } = new();
 
     /// <summary>Takes the cluster time. Returns null if the store fits in memory, so the disk is no limit.</summary>
     public Func<long, DiskReadEstimator?> CreateDiskReadEstimator { get; init; } = static _ => null;
@@ -61,8 +61,16 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     /// <summary>True when this node is the leader and its disk is responsive.</summary>
     public bool IsLeading => Runtime.IsLeading && !status.Disk.IsHung;
 
-    /// <summary>Why the cluster is currently rejecting new work; null if it is not.</summary>
-    public ApiError? NewWorkRejection => status.Alerts.SubmitRejectionError;
+    /// <summary>The feature level of the next entries. A new leader knows it even before it serves.</summary>
+    public int FeatureLevel => Math.Max(Runtime.FeatureLevel, Host.Read(static engine => engine.FeatureLevel));
+
+    /// <summary>Why the cluster is currently rejecting a namespace's new work; null if it is not.</summary>
+    /// <param name="ns">The namespace.</param>
+    /// <param name="isForChildren">Whether the work is the children of a running job.</param>
+    public ApiError? GetNewWorkRejection(string ns, bool isForChildren = false) => status.Alerts.SubmitRejectionError
+        ?? (status.RejectedNamespaces.GetValueOrDefault(ns) is { } own && (own.StopsDerivedWork || !isForChildren)
+            ? own.Error
+            : null);
 
     /// <summary>True when this node has found a corrupt record in its store.</summary>
     public bool IsStoreCorrupt => status.Alerts.IsFiring(NodeAlerts.RecordCorrupt);

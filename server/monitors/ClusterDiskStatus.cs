@@ -12,6 +12,9 @@ internal sealed class ClusterDiskStatus(NodeStatus status, StoreCompactor trimme
 
     public bool IsFull => status.Alerts.SubmitRejectionError is not null;
 
+    public IReadOnlyCollection<string> FillingNamespaces =>
+        [.. from each in status.RejectedNamespaces where each.Value.StopsDerivedWork select each.Key];
+
     public bool NeedsCheckpoint => trimmer.NeedsCheckpoint
         || peers.PeerLinks.Any(static link => link is { IsReachable: true, LastReport.NeedsCheckpoint: true });
 }

@@ -199,7 +199,11 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
     {
         var (number, queueId, remaining) = CountRemainingContents();
         var started = FindRunningBulkCancel()?.Number;
-        if ((filter.Blocking ? remaining.BlockingJobs : remaining.Jobs - remaining.BlockingJobs) > 0 && started is null)
+
+        // The cancel also selects the cancelled jobs that an undo could restore.
+        var hasJobs = filter.Blocking ? remaining.BlockingJobs > 0 : remaining.Jobs > remaining.BlockingJobs
+            || (queueId != 0 && node.Host.Read(engine => engine.BulkOperations.HasUndoableJobs(number)));
+        if (hasJobs && started is null)
         {
             var states = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
             var start = new StartBulkOperation(

@@ -43,7 +43,7 @@ internal sealed class QueueDeclarations(Replica node, Caller caller, string ns, 
         }
 
         return existing is null || CanCallerChangeQueue(name)
-            ? await node.QueueOrderingLocks.RunLockedAsync(
+            ? await node.QueueLocks.RunLockedAsync(
                 caller, ns, name, () => ProposePutQueueAsync(put, PlaceholderApplicationId), token)
             : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, ns);
     }

@@ -115,7 +115,7 @@ internal sealed partial class QueueEndpoint
     private Task<ChangeKeyResponse> SetKeyOverrideAsync(KeyChange change, KeyOverride value, ServerCallContext context)
     {
         var set = new SetKeyOverride(change.Namespace, change.Queue, change.Key, value) { Version = change.Version };
-        return ProposeKeyChangeAsync(change, set, isRemoval: !value.IsSet, context);
+        return ProposeKeyChangeAsync(change, set, isNewWork: value.IsSet || change.Version > 0, context);
     }
 
     private Task<ChangeKeyResponse> SetKeyPauseAsync(
@@ -127,16 +127,16 @@ internal sealed partial class QueueEndpoint
             Note = note,
             Version = change.Version,
         };
-        return ProposeKeyChangeAsync(change, pause, isRemoval: endMs == 0, context);
+        return ProposeKeyChangeAsync(change, pause, isNewWork: endMs == 0 && change.Version > 0, context);
     }
 
     private async Task<ChangeKeyResponse> ProposeKeyChangeAsync(
-        KeyChange change, Command command, bool isRemoval, ServerCallContext context)
+        KeyChange change, Command command, bool isNewWork, ServerCallContext context)
     {
-        // While the cluster rejects new work, existing settings can be changed and removed. A removal can also need
-        // space, for its version.
-        var (ns, queueName, key, version) = change;
-        if (node.NewWorkRejection is { } rejection && (!isRemoval || version > 0))
+        // While the cluster rejects new work, a key can be paused, and existing settings can be changed and removed. A
+        // removal can also need space, for its version.
+        var (ns, queueName, key, _) = change;
+        if (isNewWork && node.GetNewWorkRejection(ns) is { } rejection)
         {
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var hasSettings = node.Host.Read(engine => QueueIdResolver.Find(engine, ns, queueName) is { } queue

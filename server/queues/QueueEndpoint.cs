@@ -82,21 +82,16 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(QueueRequests.Validate(request));
-            var put = QueueRequests.ToPutQueueCommand(ns, request);
-            if (request.Ordering != Ordering.Unspecified)
-            {
-                return await ProposeQueueChangeAsync(put, ns, request.Name, context);
-            }
+            return await node.QueueLocks.RunLockedAsync(
+                Caller.FromContext(context), ns, request.Name, PatchAsync, context.CancellationToken);
 
-            // An application may have declared the ordering, and a caller who only sets a limit does not know of it.
-            return await node.QueueOrderingLocks.RunLockedAsync(
-                Caller.FromContext(context), ns, request.Name, PutWithCurrentOrderingAsync, context.CancellationToken);
-
-            async Task<PutQueueResponse> PutWithCurrentOrderingAsync()
+            async Task<PutQueueResponse> PatchAsync()
             {
                 await node.Runtime.ReadBarrierAsync(context.CancellationToken);
-                var ordering = QueueDeclarations.FindQueue(node, ns, request.Name)?.Ordering ?? KeyOrdering.None;
-                return await ProposeQueueChangeAsync(put with { Ordering = ordering }, ns, request.Name, context);
+                var whole = QueuePatch.Apply(request, QueueDeclarations.FindQueue(node, ns, request.Name));
+                ThrowIf(QueueRequests.Validate(whole));
+                var put = QueueRequests.ToPutQueueCommand(ns, whole);
+                return await ProposeQueueChangeAsync(put, ns, request.Name, context);
             }
         });
 

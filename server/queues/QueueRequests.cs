@@ -35,5 +35,8 @@ internal static class QueueRequests
         | FieldValidator.ValidateRange("aging", request.Aging, FieldRanges.PutQueueRequest.Aging)
         | FieldValidator.ValidateRange(
             "max_handler_pause", request.MaxHandlerPause, FieldRanges.PutQueueRequest.MaxHandlerPause)
-        | PolicyValidator.ValidateEnum("ordering", request.Ordering);
+        | PolicyValidator.ValidateEnum("ordering", request.Ordering)
+        | (request.Reset.All(QueuePatch.ResettablePaths.Contains)
+            ? null
+            : ApiErrors.InvalidField("reset", $"it can only name {string.Join(", ", QueuePatch.ResettablePaths)}."));
 }

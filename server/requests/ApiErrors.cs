@@ -313,6 +313,24 @@ internal static class ApiErrors
         + "directory.",
         ("member", members));
 
+    public static ApiError NamespaceFillsDisk(string ns, long bytes) => new(
+        StatusCode.ResourceExhausted, ErrorReason.DiskFull,
+        $"Disk space is running low, and namespace '{ns}' uses about {bytes >> 20} MB, so its new jobs are rejected. "
+        + "Existing jobs continue. Delete some of its jobs, or enlarge the disks.",
+        ("namespace", ns));
+
+    public static ApiError NamespaceFillsMemory(string ns, long bytes) => new(
+        StatusCode.ResourceExhausted, ErrorReason.MemoryFull,
+        $"Memory is running low, and namespace '{ns}' uses about {bytes >> 20} MB, so its new jobs are rejected. "
+        + "Existing jobs continue. Delete some of its jobs, or add memory.",
+        ("namespace", ns));
+
+    public static ApiError RequestNeedsTooMuchMemory(long bytes, long limit) => new(
+        StatusCode.InvalidArgument, ErrorReason.RequestTooLarge,
+        $"The request needs about {(bytes >> 20) + 1} MB of memory; this node's limit is {limit >> 20} MB. Send fewer "
+        + "items in each request.",
+        ("limit", $"{limit}"));
+
     public static ApiError StoreWriteLimitReached(long limitTb) => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
         $"The cluster's store has written {limitTb} TB, its limit. Existing jobs continue. An operator must reset the "

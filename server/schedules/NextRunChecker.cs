@@ -72,7 +72,8 @@ internal sealed class NextRunChecker(
         ? CreateFailResult("The cluster was restored from a backup and is paused.", "schedctl cluster resume")
         : node.Host.Read(static engine => engine.MaintenancePause) is { } pause
             ? CreateFailResult(PauseDescriber.OfMaintenance(pause.Note), PauseMapper.ResumeClusterCommand)
-        : node.NewWorkRejection is { } rejection ? CreateFailResult(rejection.Message, "schedctl status")
+        : node.GetNewWorkRejection(schedule.Namespace) is { } rejection
+            ? CreateFailResult(rejection.Message, "schedctl status")
         : CreatePassResult("The cluster is healthy.");
 
     private CheckResult CheckScheduleState(long? nextMs)

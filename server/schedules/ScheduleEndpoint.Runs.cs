@@ -43,7 +43,7 @@ internal sealed partial class ScheduleEndpoint
                 : OverridePayload(revision.Spec, payload, Caller.FromContext(context), ns),
         };
         ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(
-            ns, [job], _jobLookup.SubmitRejectionError, context.CancellationToken))[0]);
+            ns, [job], _jobLookup.GetSubmitRejection(ns), context.CancellationToken))[0]);
         var applied = await node.ProposeAsync(
             Caller.FromContext(context), new SubmitJobs(ns, [queue], [job])
             {
@@ -132,7 +132,7 @@ internal sealed partial class ScheduleEndpoint
         var spec = requests.CreateBackfillSpec(in revision, name, request, node.Runtime.NowMs);
         ThrowIf(_scheduleLookup.FindScheduleView(ns, name)?.ContentHash == spec.Job.ContentHash
             ? null
-            : node.NewWorkRejection);
+            : node.GetNewWorkRejection(ns));
         var applied = await node.ProposeAsync(caller, new PutSchedules(ns, [queue], [spec])
         {
             Call = caller.RequestNumber,

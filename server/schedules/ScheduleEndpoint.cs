@@ -1,5 +1,6 @@
 using System.Text;
 using Grpc.Core;
+using Sched.Calendar;
 using Sched.Engine;
 using Sched.Leader;
 using Sched.Server.Jobs;
@@ -161,17 +162,13 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
         }
 
-        var minIntervalMs = node.Host.Read(engine => engine.Namespaces.GetMinScheduleIntervalMs(ns));
         var calendarOf = CreateCalendarLookup(ns);
-        var requests = new ScheduleRequestConverter(epoch, ns, node.TimeZones, caller, minIntervalMs, calendarOf)
-        {
-            AppBuildId = build,
-        };
+        var requests = CreatePutConverter(epoch, ns, caller, calendarOf, build);
         var specs = await ValidatePutsAsync(requests, request, owners, errors, context);
         var results = errors.Select(static error => new ScheduleResult { Error = error?.ToItemError() }).ToArray();
 
         string NameOf(int i) => request.Schedules[i].Schedule.Name;
-        var rejection = node.NewWorkRejection;
+        var rejection = node.GetNewWorkRejection(ns);
         if (request.ValidateOnly || rejection is not null)
         {
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
@@ -216,6 +213,18 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
         await SetPausedAsync(request, specs, results, isSet: rejections is not null, context);
         return new ChangeSchedulesResponse { Results = { results } };
+    }
+
+    private ScheduleRequestConverter CreatePutConverter(
+        long epoch, string ns, Caller caller, Func<string, BusinessCalendar?> calendarOf, string build)
+    {
+        var minIntervalMs = node.Host.Read(engine => engine.Namespaces.GetMinScheduleIntervalMs(ns));
+        return new ScheduleRequestConverter(
+            epoch, ns, node.TimeZones, caller, minIntervalMs, calendarOf, node.FeatureLevel)
+        {
+            AppBuildId = build,
+            FindStoredHash = name => _scheduleLookup.FindScheduleView(ns, name)?.ContentHash,
+        };
     }
 
     /// <summary>
@@ -411,7 +420,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         version == 0 || _scheduleLookup.FindScheduleView(ns, name) is not null
         || node.Host.Read(engine => engine.Namespaces.HasScheduleVersion(ns, Encoding.UTF8.GetBytes(name), owner))
             ? null
-            : node.NewWorkRejection;
+            : node.GetNewWorkRejection(ns);
 
     /// <summary>
     /// Authorizes and proposes schedule changes. Retries schedules that are still processing due occurrences, have too
@@ -458,9 +467,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 var result = applied.Result.Items[i];
                 var queue = proposed is PutSchedules put ? put.Queues[put.Schedules[i].Job.QueueIndex] : null;
                 results[positions[i]] = ToScheduleResult(nameOf(positions[i]), ns, queue, in result);
-                var needsDisk = result.Code == ResultCode.NotSettled
-                    || (result.Code == ResultCode.Partial && proposed is PutSchedules);
-                if (needsDisk && node.NewWorkRejection is { } rejection)
+                var needsDisk = (result.Code == ResultCode.Partial && proposed is PutSchedules)
+                    || (result.Code == ResultCode.NotSettled && !TryPlanForPause(proposed, nameOf(positions[i])));
+                if (needsDisk && node.GetNewWorkRejection(ns) is { } rejection)
                 {
                     // Do not retry while the cluster is rejecting new work, for example because the disk is full.
                     results[positions[i]] = new ScheduleResult { Error = rejection.ToItemError() };
@@ -489,6 +498,19 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         }
 
         await RestoreEarlierAttemptResultsAsync(results, ns, nameOf, caller.RequestNumber);
+    }
+
+    // A pause must pass even while the disk is full, because it may be what stops the disk from filling.
+    private bool TryPlanForPause(Command proposed, string name)
+    {
+        if (proposed is not ChangeSchedules { Change: Engine.ScheduleChange.Pause } pause
+            || _scheduleLookup.FindScheduleView(pause.Namespace, name) is not { } schedule)
+        {
+            return false;
+        }
+
+        node.Runtime.PlanForPause(schedule.Seq);
+        return true;
     }
 
     /// <summary>

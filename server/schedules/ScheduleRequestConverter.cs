@@ -17,16 +17,22 @@ namespace Sched.Server.Schedules;
 /// <summary>Validates schedules in requests and converts them for the engine.</summary>
 internal sealed class ScheduleRequestConverter(
     long epochUnixMs, string ns, ZoneData zones, Caller caller,
-    long minIntervalMs = Limits.DefaultMinScheduleIntervalMs, Func<string, BusinessCalendar?>? calendarOf = null)
+    long minIntervalMs = Limits.DefaultMinScheduleIntervalMs, Func<string, BusinessCalendar?>? calendarOf = null,
+    int featureLevel = FeatureLevels.Version1Rc3)
 {
     public const string CreateOnlyEtag = "none";
 
-    private readonly JobRequestConverter _jobConverter = new(epochUnixMs, caller, ns);
+    private const ulong InheritedAttemptsMark = 1UL << 63;
+
+    private readonly JobRequestConverter _jobConverter = new(epochUnixMs, caller, ns, featureLevel);
     private readonly ScheduleTimesValidator _timesValidator =
         new(ns, zones, minIntervalMs, calendarOf ?? (static _ => null));
 
     /// <summary>The application build to store with the definitions; empty for none.</summary>
     public string AppBuildId { get; init; } = "";
+
+    /// <summary>Finds the content hash of the stored schedule with a name.</summary>
+    public Func<string, ulong?> FindStoredHash { get; init; } = static _ => null;
 
     /// <summary>The queue names, indexed by <see cref="NewJob.QueueIndex"/>.</summary>
     public string[] QueueNames => _jobConverter.QueueNames;
@@ -91,7 +97,7 @@ internal sealed class ScheduleRequestConverter(
                 Definition = SerializeDefinition(schedule, seedName),
                 IsPaused = schedule.Paused,
             };
-            spec = WithContentHash(in spec, _jobConverter.QueueNames[spec.Job.QueueIndex]);
+            spec = WithContentHash(schedule, spec);
 
             // The hash omits the build, so that a deployment with the same declaration is not a change.
             spec = AppBuildId.Length == 0
@@ -177,8 +183,18 @@ internal sealed class ScheduleRequestConverter(
         };
     }
 
-    private static EngineSpec WithContentHash(in EngineSpec spec, string queue) =>
-        spec with { Job = spec.Job with { ContentHash = ContentHash.Compute(in spec, queue) } };
+    // Level 2 stores 12 attempts in a retry policy that omits them. Putting such a schedule again must not change it.
+    private EngineSpec WithContentHash(ScheduleSpec schedule, EngineSpec spec)
+    {
+        var queue = _jobConverter.QueueNames[spec.Job.QueueIndex];
+        var filled = spec with { Job = _jobConverter.WithDefaultAttempts(schedule.Job, spec.Job) };
+        var hash = ContentHash.Compute(in filled, queue);
+        (spec, hash) = featureLevel >= FeatureLevels.Version1Rc3 && JobRequestConverter.HasRetryPolicy(schedule.Job)
+            && FindStoredHash(schedule.Name) != hash
+                ? (spec, ContentHash.Compute(in spec, queue) ^ InheritedAttemptsMark)
+                : (filled, hash);
+        return spec with { Job = spec.Job with { ContentHash = hash } };
+    }
 
     /// <summary>Parses a revision or change ID as formatted by <see cref="FormatEtag"/>.</summary>
     public static bool TryParseChangeId(string text, out long change) =>

@@ -39,6 +39,12 @@ internal sealed partial class WorkerEndpoint
                 .ToArray();
             ThrowIf(sessions.Length == 0 ? WorkerNotFound(request.Name) : null);
             Array.ForEach(sessions, session => node.Runtime.Workers.DrainWorker(session.Number));
+            if (node.FeatureLevel >= FeatureLevels.Version1Rc3)
+            {
+                await node.ProposeAllAsync(
+                    Caller.FromContext(context), sessions.Select(static session => new DrainSession(session.Number)));
+            }
+
             return new DrainWorkerResponse
             {
                 Workers = sessions.Length,

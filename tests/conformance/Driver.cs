@@ -175,8 +175,18 @@ internal sealed class Driver(
 
     private async Task<object> SubmitManyAsync(JobOrder[] orders)
     {
-        var results = await client.SubmitManyAsync(
-            [.. orders.Select(order => jobs.JobFor(MessageOf(order), OptionsOf(order)))]);
+        IReadOnlyList<SubmitResult> results;
+        try
+        {
+            results = await client.SubmitManyAsync(
+                [.. orders.Select(order => jobs.JobFor(MessageOf(order), OptionsOf(order)))]);
+            Trace.Assert(results.All(static result => result.Error is null), "A rejection must throw.");
+        }
+        catch (SubmitManyException error)
+        {
+            results = error.Results;
+        }
+
         return new { Results = results.Select(static result => result.Error?.Reason ?? result.Id) };
     }
 
@@ -188,7 +198,7 @@ internal sealed class Driver(
 
         var first = jobs.JobFor(new Add(1, 2), new() { Id = $"{id}-a" });
         var results = await client.SubmitManyAsync([first, Sum("b", "a"), Sum("c", "a"), Sum("d", "b", "c")]);
-        return await jobs.GetResultAsync<Reply>(results[^1].Job?.Id ?? throw results[^1].Error!);
+        return await jobs.GetResultAsync<Reply>(results[^1].Id);
     }
 
     private async Task<object> RunToEndAsync(IReturns<Reply> message, string id) =>
@@ -244,7 +254,7 @@ internal sealed class Driver(
 
     private static async Task<object> SubmitSpecsAsync(SchedClient submitter, JsonElement[] specs)
     {
-        var results = await submitter.SubmitManyAsync(
+        var results = await submitter.TrySubmitManyAsync(
             [.. specs.Select(static spec => JobRequest.FromJson(spec.GetRawText()))]);
         return new
         {

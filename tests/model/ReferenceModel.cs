@@ -230,6 +230,9 @@ public sealed class ReferenceModel
             case ExpireSession expire:
                 _sessions.Check(expire, result, effects, facts);
                 break;
+            case DrainSession drain:
+                _sessions.Check(drain, result);
+                break;
             case GrantLeases grant:
                 _grants.Check(grant, result, effects);
                 break;

@@ -120,5 +120,5 @@ public sealed class SaasWorkload(SchedClient client)
     }
 
     private async Task SubmitAsync(IEnumerable<JobRequest> jobs, CancellationToken cancellationToken) =>
-        ThrowFirst((await client.SubmitManyAsync([.. jobs], cancellationToken)).Select(static result => result.Error));
+        await client.SubmitManyAsync([.. jobs], cancellationToken);
 }

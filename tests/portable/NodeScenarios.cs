@@ -99,7 +99,7 @@ internal static class NodeScenarios
         var job = await workspace.Client.SubmitAsync(Later);
         while (LogFiles() is [var only] && only == first)
         {
-            var results = await workspace.Client.SubmitManyAsync([.. Enumerable.Repeat(Later, 50)]);
+            var results = await workspace.Client.TrySubmitManyAsync([.. Enumerable.Repeat(Later, 50)]);
             Assert.All(results, static result => Assert.Null(result.Error));
         }
 

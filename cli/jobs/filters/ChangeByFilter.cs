@@ -56,7 +56,13 @@ internal sealed class ChangeByFilter(CommandContext context, JobChange change, J
             await context.Environment.Error.WriteLineAsync(Announce("will", counts));
             if (CountChangeable(counts) == 0)
             {
-                return ExitCodes.Ok;
+                if (!change.IsDestructive || !await MayUndoRestoreJobsAsync(stop))
+                {
+                    return ExitCodes.Ok;
+                }
+
+                await context.Environment.Error.WriteLineAsync(
+                    "An earlier bulk cancel can still be undone. This keeps its undo from restoring matching jobs.");
             }
         }
 
@@ -68,6 +74,10 @@ internal sealed class ChangeByFilter(CommandContext context, JobChange change, J
         return await new BulkProgress(context).RunAsync(
             id => change.ByFilter(context.Client.BulkOperations, filter, id, stop), stop);
     }
+
+    private async Task<bool> MayUndoRestoreJobsAsync(CancellationToken stop) =>
+        (await context.CallAsync(client => client.BulkOperations.ListAsync(stop)))
+            .Any(static operation => operation.Proto.Undoable > 0);
 
     private async Task<JobCounts> CountAsync(CancellationToken stop)
     {

@@ -55,6 +55,14 @@ internal sealed class JobListPrinter(CommandContext context, JobFilter filter, l
                 + $"{Count(_search.Scanned, "job")}.");
         }
 
+        if (_search.EvictedUntil is { } evicted)
+        {
+            await context.Environment.Error.WriteLineAsync(context.Printer.IsJson
+                ? Printer.Line(new System.Text.Json.Nodes.JsonObject { ["evicted_until"] = TimeText.Show(evicted) })
+                : $"Jobs that finished until {TimeText.Show(evicted)} may be missing, because a limit on the number of "
+                    + "finished jobs has removed them.");
+        }
+
         if (!_search.IsComplete)
         {
             await context.Environment.Error.WriteLineAsync(context.Printer.IsJson ? IncompleteAsJson() : Rest(again));

@@ -29,6 +29,9 @@ internal sealed class JobSearch(SchedClient client, JobFilter filter, long limit
     /// </summary>
     public DateTimeOffset? CompleteSince { get; private set; }
 
+    /// <inheritdoc cref="JobPage.EvictedUntil"/>
+    public DateTimeOffset? EvictedUntil { get; private set; }
+
     public bool IsComplete { get; private set; }
 
     public SkippedRecords Skipped { get; } = new();
@@ -44,6 +47,7 @@ internal sealed class JobSearch(SchedClient client, JobFilter filter, long limit
                 .Take(MaxRememberedJobs - _live.Count));
             (Found, Scanned) = (Found + jobs.Count, Scanned + page.Scanned);
             (CompleteSince, Cursor) = (page.CompleteSince, page.NextPageToken);
+            EvictedUntil ??= page.EvictedUntil;
             IsComplete = Cursor.Length == 0;
             yield return jobs;
         }

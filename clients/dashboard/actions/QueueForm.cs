@@ -27,7 +27,9 @@ public sealed class QueueForm
         Result = _present with
         {
             Limits = limits == new QueueLimits() ? null : limits,
-            Retry = retry == (_present.Retry ?? new RetryPolicy()) ? _present.Retry : retry,
+            Retry = _present.Retry is null && retry == new RetryPolicy { MaxAttempts = new RetryPolicy().MaxAttempts }
+                ? null
+                : retry,
             RunTimeout = fields.Optional(
                 "maxrun", _present.RunTimeout, DurationFormat.Of,
                 static text => InputParser.Limit(text) is { } span

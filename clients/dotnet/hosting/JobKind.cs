@@ -13,8 +13,6 @@ namespace Sched.Hosting;
 /// <param name="Queue">The queue; null for the application's default queue.</param>
 internal sealed partial record JobKind(string Type, string? Was, string? Queue)
 {
-    private const int AttemptsOfDelays = 12;
-
     private RetryPolicy? Retry { get; init; }
 
     private TimeSpan? RunTimeout { get; init; }
@@ -47,15 +45,15 @@ internal sealed partial record JobKind(string Type, string? Was, string? Queue)
     {
         var said = member.GetCustomAttribute<JobAttribute>();
         var delays = said?.RetryDelays?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var retry = new RetryPolicy { Delays = Array.ConvertAll(delays, pause => SpanOf(pause, member)) };
         return new JobKind(said?.Type ?? name, said?.FormerName, said?.Queue)
         {
-            Retry = said is null or { ExplicitMaxAttempts: null, RetryDelays: null } ? null : new RetryPolicy
+            Retry = said?.ExplicitMaxAttempts switch
             {
-                MaxAttempts = said.ExplicitMaxAttempts is < 1
-                    ? throw new ArgumentException($"[Job] on {member.Name} has MaxAttempts = {said.MaxAttempts}. "
-                        + "The first attempt counts, so the minimum is 1. For no retries, use MaxAttempts = 1.")
-                    : said.ExplicitMaxAttempts ?? AttemptsOfDelays,
-                Delays = Array.ConvertAll(delays, pause => SpanOf(pause, member)),
+                null => said?.RetryDelays is null ? null : retry,
+                < 1 => throw new ArgumentException($"[Job] on {member.Name} has MaxAttempts = {said.MaxAttempts}. "
+                    + "The first attempt counts, so the minimum is 1. For no retries, use MaxAttempts = 1."),
+                { } attempts => retry with { MaxAttempts = attempts },
             },
             RunTimeout = said?.RunTimeout is { } timeout ? SpanOf(timeout, member) : null,
         };

@@ -21,7 +21,8 @@ public static class ErrorReasons
     public const string PayloadTooLarge = "PAYLOAD_TOO_LARGE";
 
     /// <summary>
-    /// The request has more than 1,000 items or more than 4 MiB of jobs. Metadata: <c>limit</c>.
+    /// The request has more than 1,000 items or more than 4 MiB of jobs, or needs more memory than the node allows one
+    /// client. Metadata: <c>limit</c>.
     /// </summary>
     public const string RequestTooLarge = "REQUEST_TOO_LARGE";
 
@@ -187,8 +188,9 @@ public static class ErrorReasons
     public const string ChangeInProgress = "CHANGE_IN_PROGRESS";
 
     /// <summary>
-    /// No majority of members has <c>--disk-reserve-mb</c> of free disk space. New submissions are rejected. Workers
-    /// and reads are unaffected while there is a leader. Metadata: <c>member</c>.
+    /// No majority of members has <c>--disk-reserve-mb</c> of free disk space. New submissions are rejected, those of
+    /// the largest namespaces even earlier. Workers and reads are unaffected while there is a leader. Metadata:
+    /// <c>member</c>, <c>namespace</c>.
     /// </summary>
     public const string DiskFull = "DISK_FULL";
 
@@ -308,7 +310,8 @@ public static class ErrorReasons
 
     /// <summary>
     /// The leader, or too many members to leave a majority, have reached 85% of their memory limit. New submissions are
-    /// rejected. Workers and reads are unaffected. Metadata: <c>member</c>.
+    /// rejected, those of the largest namespaces from 80%. Workers and reads are unaffected. Metadata: <c>member</c>,
+    /// <c>namespace</c>.
     /// </summary>
     public const string MemoryFull = "MEMORY_FULL";
 

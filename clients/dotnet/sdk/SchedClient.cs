@@ -151,7 +151,7 @@ public sealed partial class SchedClient : IDisposable
 
     /// <summary>
     /// Submits any number of jobs, up to <see cref="SchedClientOptions.MaxJobsPerRequest"/> in a request. The cluster
-    /// accepts or rejects each job individually; a rejection is returned in the job's result, not thrown.
+    /// accepts or rejects each job individually, and the call throws if it has rejected any.
     /// <para>
     /// Jobs with the same queue and key, or the same unique key, are submitted in the order of the list. The call stops
     /// at the first failure for which <see cref="SubmitResult.CanResubmit"/> is true: the unsent jobs fail with the
@@ -167,16 +167,28 @@ public sealed partial class SchedClient : IDisposable
     /// <param name="cancellationToken">Cancels the request. Some of the jobs may still be submitted.</param>
     /// <returns>One result per job, in the order of the requests.</returns>
     /// <exception cref="ArgumentException">A request has both a due time and a delay.</exception>
+    /// <exception cref="SubmitManyException">Some jobs were rejected. It has the results of all.</exception>
     public Task<IReadOnlyList<SubmitResult>> SubmitManyAsync(
         IReadOnlyList<JobRequest> requests, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(requests);
-        AmbientTransaction.ThrowIfAny();
-        foreach (var request in requests)
+        CheckAll(requests);
+        return _core.Executor.RunAsync(async () =>
         {
-            Check(request);
-        }
+            var results = await SubmitAllAsync(requests, cancellationToken);
+            SubmitManyException.ThrowIfAnyFailed(results);
+            return results;
+        });
+    }
 
+    /// <summary>Like <see cref="SubmitManyAsync"/>, but returns a rejection in the job's result.</summary>
+    /// <param name="requests">The jobs.</param>
+    /// <param name="cancellationToken">Cancels the request. Some of the jobs may still be submitted.</param>
+    /// <returns>One result per job, in order. Check each <see cref="SubmitResult.Error"/>.</returns>
+    /// <exception cref="ArgumentException">A request has both a due time and a delay.</exception>
+    public Task<IReadOnlyList<SubmitResult>> TrySubmitManyAsync(
+        IReadOnlyList<JobRequest> requests, CancellationToken cancellationToken = default)
+    {
+        CheckAll(requests);
         return _core.Executor.RunAsync(() => SubmitAllAsync(requests, cancellationToken));
     }
 
@@ -232,6 +244,16 @@ public sealed partial class SchedClient : IDisposable
         if (_isOwner)
         {
             _core.Dispose();
+        }
+    }
+
+    private static void CheckAll(IReadOnlyList<JobRequest> requests)
+    {
+        ArgumentNullException.ThrowIfNull(requests);
+        AmbientTransaction.ThrowIfAny();
+        foreach (var request in requests)
+        {
+            Check(request);
         }
     }
 

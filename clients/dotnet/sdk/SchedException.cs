@@ -7,7 +7,7 @@ namespace Sched.Sdk;
 /// <c>catch (SchedException e) when (e.Reason == ErrorReasons.JobNotFound)</c>. The message is human-readable and may
 /// change.
 /// </summary>
-public sealed class SchedException : Exception
+public class SchedException : Exception
 {
     private static readonly ReadOnlyDictionary<string, string> NoMetadata = ReadOnlyDictionary<string, string>.Empty;
 

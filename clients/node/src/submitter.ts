@@ -6,7 +6,7 @@ import { Deadline } from "./deadline.js";
 import { hasReason, NOT_FOUND, SchedError } from "./errors.js";
 import { bodyOf, countThatFits } from "./splitting.js";
 import { traceSubmit } from "./tracing.js";
-import { backOff, type Transport } from "./transport.js";
+import { backOff, newCallId, type Transport } from "./transport.js";
 import type { WireError, WireJobSpec, WireSubmitted } from "./wire.js";
 
 // Further submissions wait and share the next request, so requests grow with the load.
@@ -35,6 +35,8 @@ interface Submission {
   call?: { dependencyErrors: Map<string, unknown>; failure?: unknown };
   deadline: Deadline;
   failures: number;
+  /** The call ID of the job's first request. Its retries keep it, and so get the cluster's first answer. */
+  callId?: string;
   /** The cluster's transient rejection of the job, while the job waits for its retry. */
   rejection?: SchedError | undefined;
   isSettled: boolean;
@@ -151,6 +153,8 @@ export class Submitter {
   // Returns the submissions that failed transiently and may be retried.
   async #post(request: Submission[]): Promise<Submission[]> {
     let submissions = request;
+    const callId = request[0]?.callId ?? newCallId();
+    for (const submission of request) submission.callId = callId;
     const { results } = await this.#transport.request<SubmitJobsResponse>("POST", "/v1/jobs:submit", {
       // A retry omits the jobs whose callers have received a timeout.
       body: bodyOf(() => {
@@ -159,6 +163,7 @@ export class Submitter {
         return `{"jobs":[${submissions.map(({ json }) => json).join(",")}]}`;
       }, request.length),
       deadline: latestDeadline(request),
+      callId,
     });
     return submissions.filter((submission, index) => {
       const result = results[index];
@@ -178,7 +183,9 @@ export class Submitter {
 }
 
 function takeRequest(queue: Submission[]): Submission[] {
-  return queue.splice(0, countThatFits(queue, MAX_JOBS_PER_REQUEST));
+  const count = countThatFits(queue, MAX_JOBS_PER_REQUEST);
+  const other = queue.findIndex(({ callId }, index) => index === count || callId !== queue[0]?.callId);
+  return queue.splice(0, other < 0 ? count : other);
 }
 
 function backOffFor(submissions: Submission[]): Promise<void> {

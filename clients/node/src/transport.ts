@@ -49,6 +49,8 @@ export interface TransportSettings {
 }
 
 export interface RequestOptions {
+  /** Set if other requests of the same call may repeat this one's items. */
+  callId?: string;
   /** A value to serialize, or a function that returns the JSON text for each attempt. */
   body?: object | BodySource | undefined;
   /** Default: the client's timeout. */
@@ -107,7 +109,7 @@ export class Transport {
     const json = typeof options.body === "function" ? undefined : JSON.stringify(options.body);
 
     // All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
-    const callId = `${randomBytes(8).readBigUInt64LE() >> 2n}`;
+    const callId = options.callId ?? newCallId();
     for (let failures = 0, resets = 0; ; failures++) {
       const [endpoint, headers] = [this.endpoints.choose(prefersLeader), { ...this.#headers(), "sched-call": callId }];
       const body = typeof options.body === "function" ? options.body() : json;
@@ -288,4 +290,8 @@ function mayHaveApplied(error: SchedError): boolean {
 
 function codeOf(error: unknown): string | undefined {
   return (error as NodeJS.ErrnoException | undefined)?.code;
+}
+
+export function newCallId(): string {
+  return `${randomBytes(8).readBigUInt64LE() >> 2n}`;
 }

@@ -58,13 +58,13 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
     }
 
     /// <summary>
-    /// Relabels the events that precede their namespace's deletion, so that only readers of all namespaces see them.
+    /// Relabels the events up to their namespace's deletion, so that only readers of all namespaces see them.
     /// </summary>
     public void RetireDeletedNamespaces()
     {
         var deletions = _changeEvents.Rows.Where(static row => row.Action == AuditAction.DeleteNamespace)
             .ToLookup(static row => row.Namespace, static row => row.EventNumber, StringComparer.Ordinal);
-        _changeEvents.ReplaceAll(row => deletions[row.Namespace].Any(number => number > row.EventNumber)
+        _changeEvents.ReplaceAll(row => deletions[row.Namespace].Any(number => number >= row.EventNumber)
             && !row.Namespace.EndsWith(AuditRow.DeletedSuffix, StringComparison.Ordinal)
                 ? row with { Namespace = row.Namespace + AuditRow.DeletedSuffix }
                 : row);

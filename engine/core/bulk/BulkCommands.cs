@@ -47,11 +47,13 @@ public sealed record StartBulkOperation(
         new(AuditAction.StartBulkOperation, Namespace, [Id]);
 }
 
-/// <summary>Applies a bulk operation to the next chunk of runs that the leader found.</summary>
+/// <summary>Marks or changes the next chunk of runs that the leader has found for a bulk operation.</summary>
 /// <param name="Change">The bulk operation's number.</param>
 /// <param name="Step">The step number, starting at 1. Makes the step idempotent.</param>
 /// <param name="Runs">The runs to change; at most <see cref="Limits.MaxRunsPerBulkStep"/>.</param>
-/// <param name="Cursor">The search cursor; empty when the search is complete. Opaque to the engine.</param>
+/// <param name="Cursor">
+/// The search cursor, which is opaque to the engine; empty when the search is complete. See also <see cref="Sweep"/>.
+/// </param>
 public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemory<byte> Cursor) : Command
 {
     /// <summary>
@@ -64,16 +66,19 @@ public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemor
     /// A step of an undo that leaves its next job cancelled. The job is in the cursor, so that no node reads its
     /// records.
     /// </summary>
-    public static BulkStep SkipCorruptJob(long change, long step, long seq)
+    public static BulkStep SkipCorruptJob(long change, long step, long seq) => Sweep(change, step, [], seq);
+
+    /// <summary>A step that changes marked jobs, and rejects all other marked jobs up to a sequence number.</summary>
+    public static BulkStep Sweep(long change, long step, long[] runs, long lastSeq)
     {
         var cursor = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(cursor, seq);
-        return new BulkStep(change, step, [], cursor);
+        BinaryPrimitives.WriteInt64LittleEndian(cursor, lastSeq);
+        return new BulkStep(change, step, runs, cursor);
     }
 
-    /// <summary>For a step of an undo: the job of <see cref="SkipCorruptJob"/>; null for other steps.</summary>
-    internal long? FindCorruptJob() =>
-        Runs.Length == 0 && Cursor.Length == sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(Cursor.Span) : null;
+    /// <summary>The sequence number of <see cref="Sweep"/> or <see cref="SkipCorruptJob"/>; otherwise null.</summary>
+    internal long? FindSeqInCursor() =>
+        Cursor.Length == sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(Cursor.Span) : null;
 
     internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.ApplyStep(this);
 
@@ -110,6 +115,11 @@ public sealed record BulkAction(BulkKind Kind, string Queue = "", long SpreadMs 
 {
     /// <summary>For <see cref="BulkKind.Undo"/> and <see cref="BulkKind.Discard"/>: the cancellation's ID.</summary>
     public string CancellationId { get; init; } = "";
+
+    /// <summary>Whether this is a cancel or a delete.</summary>
+    public bool IsRemoval => IsCancel || Kind == BulkKind.Delete;
+
+    internal bool MarksJobs => IsRemoval || Kind == BulkKind.Move;
 
     internal bool IsCancel => Kind is BulkKind.Cancel or BulkKind.UndoableCancel;
 

@@ -61,7 +61,7 @@ internal sealed partial class BulkOperationHandler
             return 0;
         }
 
-        var corruptSeq = step.FindCorruptJob();
+        var corruptSeq = step.Runs.Length == 0 ? step.FindSeqInCursor() : null;
         if (corruptSeq is { } seq)
         {
             undoHandler.SkipCorruptJob(cancellation, seq);

@@ -1,8 +1,8 @@
 namespace Sched.Engine;
 
 /// <summary>
-/// Handles bulk operation commands. The leader finds the jobs, and each log entry processes a chunk. Jobs that arrive
-/// or fail after the operation started are skipped, so a requeued job that fails again is not requeued twice.
+/// Handles bulk operation commands. The leader finds the jobs, and each log entry processes a chunk. Removing or moving
+/// a job can release others, so these operations first mark all their jobs, and then sweep them.
 /// </summary>
 internal sealed partial class BulkOperationHandler(
     ApplyContext entry,
@@ -14,12 +14,14 @@ internal sealed partial class BulkOperationHandler(
     RunLookup lookup,
     JobMutationHandler jobMutations,
     BulkTable bulk,
+    BulkMarks marks,
     UndoTable undo,
-    UndoHandler undoHandler)
+    UndoHandler undoHandler,
+    BulkSelection selection)
 {
     public Result Start(StartBulkOperation start)
     {
-        if (!queues.TryFindNamespace(start.Namespace, out _))
+        if (!queues.TryFindNamespace(start.Namespace, out var ns))
         {
             return Result.FromCode(ResultCode.NamespaceNotFound);
         }
@@ -49,6 +51,8 @@ internal sealed partial class BulkOperationHandler(
         bulk.EvictFinishedInNamespace(start.Namespace);
         if (bulk.IsAtOperationLimit(start))
         {
+            // A batch's cancellation that this one was to replace may have left marks.
+            marks.RemoveAll(ns.Number, start.Id);
             return Result.FromCode(ResultCode.TooManyBulkOperations);
         }
 
@@ -75,7 +79,7 @@ internal sealed partial class BulkOperationHandler(
 
         var changed = operation.StartCommand.Change.Kind == BulkKind.Undo
             ? ApplyUndoStep(operation, step)
-            : ApplySearchStep(operation, step);
+            : ApplySearchOrSweepStep(operation, step);
         var deferred = Array.ConvertAll(
             step.Runs[^step.DeferredRunCount..], static run => new ItemResult(ResultCode.Partial, run));
         return new Result(ResultCode.Done, deferred, [], changed);
@@ -97,44 +101,26 @@ internal sealed partial class BulkOperationHandler(
     }
 
     // Returns the number of changed jobs.
-    private long ApplySearchStep(BulkView operation, BulkStep step)
+    private long ApplySearchOrSweepStep(BulkView operation, BulkStep step)
     {
-        var cancellation = RecordCancelStep(operation);
-
-        // The groups of children that a requeue reopens inherit the restriction of the operation's caller.
-        entry.CommandRestrictions = new() { LacksCommandRole = operation.StartCommand.Restrictions.LacksCommandRole };
-        var counts = new SortedDictionary<ResultCode, long> { [ResultCode.Done] = 0 };
-        foreach (var rejection in operation.Rejections)
-        {
-            counts[rejection.Code] = rejection.Count;
-        }
-
-        foreach (var run in step.Runs.AsSpan(..^step.DeferredRunCount))
-        {
-            entry.SpendWorkUnits(1);
-            if (IsInScope(operation, run))
-            {
-                var code = operation.StartCommand.Restrictions.ForbidsChangingBatch(batches.FindByJob(run))
-                    ? ResultCode.CommandRoleRequired
-                    : cancellation is not null
-                        ? undoHandler.Cancel(cancellation, run, operation.StartCommand.Change.IsForced)
-                    : ApplyActionToRun(operation, run, operation.ChangedJobCount + counts[ResultCode.Done]);
-                counts[code] = counts.GetValueOrDefault(code) + 1;
-            }
-        }
-
+        var counts = new SortedDictionary<ResultCode, long>(
+            operation.Rejections.ToDictionary(static each => each.Code, static each => each.Count));
+        var endsSearch = !operation.IsSweeping && step.Cursor.IsEmpty && step.DeferredRunCount == 0;
+        MarkOrChangeJobs(operation, step, endsSearch, counts);
         counts.Remove(ResultCode.Done, out var changed);
-
+        var isSearchComplete = operation.IsSweeping || endsSearch;
+        var hasMarks = marks.FindNext(GetNamespace(operation).Number, operation.StartCommand.Id) != 0;
         operation = operation with
         {
             AppliedStepCount = step.Step,
+            IsSweeping = isSearchComplete && hasMarks,
             SearchCursor = step.Cursor.ToArray(),
             DeferredRuns = step.Runs[^step.DeferredRunCount..],
             ChangedJobCount = operation.ChangedJobCount + changed,
             Rejections = [.. counts.Select(static count => new BulkRejection(count.Key, count.Value))],
         };
         bulk.UpdateProgress(operation);
-        if (step.Cursor.IsEmpty && step.DeferredRunCount == 0)
+        if (isSearchComplete && !hasMarks)
         {
             bulk.FinishOperation(operation, BulkState.Done);
         }
@@ -142,46 +128,71 @@ internal sealed partial class BulkOperationHandler(
         return changed;
     }
 
-    private bool IsInScope(BulkView operation, long seq)
+    // Adds each job's result to the counts.
+    private void MarkOrChangeJobs(
+        BulkView operation, BulkStep step, bool endsSearch, SortedDictionary<ResultCode, long> counts)
     {
-        var scope = operation.StartCommand.Scope;
-        return seq <= operation.LastRunSeqAtStart
-            && lookup.TryGetRunInfo(seq, out var run)
-            && queues[run.QueueId].NamespaceNumber == GetNamespace(operation).Number
-            && (scope.StateMask == 0 || (scope.StateMask & (1 << (int)run.State)) != 0)
-            && (scope.QueueName.Length == 0 || queues[run.QueueId].Name == scope.QueueName)
-            && (!scope.IsFailedOnly || run.FailedMs > 0)
-            && !HasFinishedSinceStart(operation, in run)
-            && (IsUnrestrictedCancel(operation) || !HasFailedSinceStart(operation, in run))
-            && !IsAlreadyApplied(operation, in run);
+        var cancellation = RecordCancelStep(operation);
+        var (ns, start) = (GetNamespace(operation).Number, operation.StartCommand);
+
+        // The groups of children that a requeue reopens inherit the restriction of the operation's caller.
+        entry.CommandRestrictions = new() { LacksCommandRole = start.Restrictions.LacksCommandRole };
+        var seqs = step.Runs[..^step.DeferredRunCount];
+        entry.SpendWorkUnits(seqs.Length);
+        if (!(entry.Rules.MarksBeforeSweep && start.Change.MarksJobs))
+        {
+            foreach (var seq in seqs.Where(seq => selection.IsSelected(operation, seq)))
+            {
+                Count(Change(seq));
+            }
+        }
+        else if (operation.IsSweeping)
+        {
+            Sweep();
+            DropUnreadMarks();
+        }
+        else
+        {
+            // An operation that finds all its jobs at once needs no further log entry.
+            var isOnlyStep = endsSearch && marks.FindNext(ns, start.Id) == 0;
+            foreach (var seq in seqs.Where(seq => selection.IsSelected(operation, seq)))
+            {
+                marks.Mark(ns, start.Id, seq);
+            }
+
+            if (isOnlyStep)
+            {
+                Sweep();
+            }
+        }
+
+        void Count(ResultCode code) => counts[code] = counts.GetValueOrDefault(code) + 1;
+
+        ResultCode Change(long seq) =>
+            start.Restrictions.ForbidsChangingBatch(batches.FindByJob(seq)) ? ResultCode.CommandRoleRequired
+            : cancellation is not null ? undoHandler.Cancel(cancellation, seq, start.Change.IsForced)
+            : ApplyActionToRun(operation, seq, operation.ChangedJobCount + counts.GetValueOrDefault(ResultCode.Done));
+
+        void Sweep()
+        {
+            foreach (var seq in seqs.Where(seq => marks.Unmark(ns, start.Id, seq)))
+            {
+                Count(selection.CheckMarked(operation, seq) is not ResultCode.Done and var code ? code : Change(seq));
+            }
+        }
+
+        // The leader leaves out the jobs whose records are gone or corrupt.
+        void DropUnreadMarks()
+        {
+            var lastSeq = step.DeferredRunCount == 0 ? step.FindSeqInCursor() : null;
+            for (var left = Limits.MaxRunsPerBulkStep;
+                left > 0 && marks.FindNext(ns, start.Id) is > 0 and var seq && seq <= lastSeq; left--)
+            {
+                marks.Unmark(ns, start.Id, seq);
+                Count(ResultCode.JobNotFound);
+            }
+        }
     }
-
-    // Whether this is a cancel that is not restricted to failed jobs. All other operations skip jobs that failed after
-    // the operation started, because the operator has not seen the new error.
-    private static bool IsUnrestrictedCancel(BulkView operation) =>
-        operation.StartCommand is { Change.IsCancel: true, Scope.IsFailedOnly: false };
-
-    private static bool HasFinishedSinceStart(BulkView operation, in RunInfo run) =>
-        run.OutcomeSeq > operation.LastOutcomeAtStart;
-
-    // Whether the run has failed since the operation started. Timestamps alone are not enough, because a requeued job
-    // can fail again within the same millisecond, so fencing tokens are compared too.
-    private bool HasFailedSinceStart(BulkView operation, in RunInfo run) =>
-        run.FailedMs > 0
-        && ((run.FailedMs > operation.StartedAtMs && AreFailureTimesUsable)
-            || run.LastLeaseToken >= operation.NextFencingTokenAtStart);
-
-    // Once time has been set back, a failure can have a later time than an operation that came after it.
-    private bool AreFailureTimesUsable => !entry.Rules.IgnoresFailureTimesAfterRewind || entry.ClockRewindCount == 0;
-
-    // Whether the operation's action was already applied to the run. A job that was moved or asked to stop can still
-    // match the filter, so the search may return it again.
-    private bool IsAlreadyApplied(BulkView operation, in RunInfo run) => operation.StartCommand.Change switch
-    {
-        { IsCancel: true, IsForced: false } => run.IsCancelling,
-        { Kind: BulkKind.Move, Queue: var queue } => queues[run.QueueId].Name == queue,
-        _ => false,
-    };
 
     private ResultCode ApplyActionToRun(BulkView operation, long seq, long changedCount)
     {

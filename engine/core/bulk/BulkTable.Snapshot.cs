@@ -30,6 +30,7 @@ internal sealed partial class BulkTable : ISnapshotPart
             NextFencingTokenAtStart = fields.Serialize(operation.NextFencingTokenAtStart),
             DeferredRuns = fields.Version >= 2 ? fields.Serialize(operation.DeferredRuns) : [],
             Skips = fields.Version >= 2 ? fields.SerializeList([.. operation.Skips], default, SerializeSkip) : [],
+            IsSweeping = fields.Version >= 3 && fields.Serialize(operation.IsSweeping),
         };
 
     private static StartBulkOperation SerializeCommand(ref SnapshotFields fields, StartBulkOperation start) => new(

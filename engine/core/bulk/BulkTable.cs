@@ -4,7 +4,7 @@ namespace Sched.Engine;
 /// Running and recently finished bulk operations. A batch cancellation is removed as soon as it completes, because the
 /// batch's own state is enough to recognize a retried request.
 /// </summary>
-internal sealed partial class BulkTable(ApplyContext entry)
+internal sealed partial class BulkTable(ApplyContext entry, QueueTable queues, BulkMarks marks)
 {
     private const int MaxExpiredRemovalsPerAdvance = 1_000;
 
@@ -47,7 +47,7 @@ internal sealed partial class BulkTable(ApplyContext entry)
 
     /// <summary>
     /// Returns the batch's existing cancellation if it is still running, unless the new request upgrades it to a forced
-    /// one. Otherwise removes any existing cancellation and returns null.
+    /// one. Otherwise removes any existing cancellation, but not its marks, and returns null.
     /// </summary>
     public BulkView? FindOrRemoveCancellation(StartBulkOperation cancellation)
     {
@@ -92,7 +92,7 @@ internal sealed partial class BulkTable(ApplyContext entry)
     public void FinishOperation(BulkView operation, BulkState state)
     {
         Invariant.Holds(operation.State == BulkState.Running);
-        Remove(operation);
+        RemoveWithMarks(operation);
         if (operation.StartCommand.Scope.BatchNumber == 0 || state == BulkState.Stopped)
         {
             AddToIndexes(operation with { State = state, FinishedAtMs = entry.ClockMs, DeferredRuns = [] });
@@ -137,7 +137,7 @@ internal sealed partial class BulkTable(ApplyContext entry)
     }
 
     /// <summary>Removes all operations of a deleted namespace, because its name may be reused.</summary>
-    public void RemoveAllInNamespace(string ns) => Array.ForEach(ListInNamespace(ns), Remove);
+    public void RemoveAllInNamespace(string ns) => Array.ForEach(ListInNamespace(ns), RemoveWithMarks);
 
     private void AddToIndexes(BulkView operation)
     {
@@ -151,6 +151,15 @@ internal sealed partial class BulkTable(ApplyContext entry)
         }
 
         numbers.Add(operation.Number);
+    }
+
+    private void RemoveWithMarks(BulkView operation)
+    {
+        Remove(operation);
+        if (queues.TryFindNamespace(operation.StartCommand.Namespace, out var ns))
+        {
+            marks.RemoveAll(ns.Number, operation.StartCommand.Id);
+        }
     }
 
     private void Remove(BulkView operation)

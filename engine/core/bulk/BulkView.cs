@@ -10,6 +10,9 @@ public sealed record BulkView(long Number, StartBulkOperation StartCommand)
     /// <summary>The number of steps applied so far.</summary>
     public long AppliedStepCount { get; init; }
 
+    /// <summary>Whether the search is complete, and the jobs that it has marked are being changed.</summary>
+    public bool IsSweeping { get; init; }
+
     /// <summary>The search cursor; empty at the start.</summary>
     public ReadOnlyMemory<byte> SearchCursor { get; init; }
 

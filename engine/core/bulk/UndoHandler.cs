@@ -89,7 +89,10 @@ internal sealed class UndoHandler(
 
     private UndoSkipReason FindSkipReasonBeforeCancel(long seq) => seq switch
     {
-        _ when !runs.IsLive(seq) => UndoSkipReason.WasLeased,
+        _ when !runs.IsLive(seq) =>
+            entry.Rules.MarksBeforeSweep && lookup.GetReservedOutcome(seq).State == RunState.Cancelled
+                ? UndoSkipReason.CancelledAgain
+                : UndoSkipReason.WasLeased,
         _ when lookup.GetJobRecord(seq).Occurrence is not null => UndoSkipReason.ScheduleRun,
         _ when families.IsChild(seq) || families.HasChildren(seq) => UndoSkipReason.InFamily,
         _ when batches.FindByJob(seq) is not null => UndoSkipReason.InBatch,

@@ -40,6 +40,12 @@ internal sealed class UndoTable(ApplyContext entry, QueueTable queues, long maxJ
 
     public bool IsRetainedFromAnyThread(long seq) => _retainedSeqs.TestFromAnyThread(seq);
 
+    /// <summary>The next retained job of any namespace, and that namespace; 0 if there is none.</summary>
+    public (long Seq, uint Namespace) FindNextRetained(long afterSeq) =>
+        _retainedSeqs.Next(afterSeq) is > 0 and var seq && _slotBySeq.TryGetSlot(seq, out var slot)
+            ? (seq, _heaps[slot].NamespaceNumber)
+            : default;
+
     /// <summary>The due time of a retained job; null for other jobs.</summary>
     public long? FindDueMs(long seq) => _slotBySeq.TryGetSlot(seq, out var slot) ? _heaps[slot].DueMs : null;
 

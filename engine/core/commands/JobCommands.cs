@@ -7,8 +7,12 @@ namespace Sched.Engine;
 /// </summary>
 public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs) : Command
 {
-    public override int MinFeatureLevel =>
-        Array.Exists(Jobs, static job => job.IsDependentOrChild) ? FeatureLevels.Version1 : FeatureLevels.Initial;
+    /// <summary>The number that the caller gives to all tries of its call; 0 for none.</summary>
+    public long Call { get; init; }
+
+    public override int MinFeatureLevel => Call != 0 ? FeatureLevels.Version1Rc3
+        : Array.Exists(Jobs, static job => job.IsDependentOrChild) ? FeatureLevels.Version1
+        : FeatureLevels.Initial;
 
     public override int CountItems() => Jobs.Length;
 

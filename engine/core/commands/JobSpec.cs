@@ -57,7 +57,7 @@ public readonly record struct JobSpec
     /// The base-2 logarithm of the job's size in bytes, rounded up. The size includes the follow-up templates, because
     /// they are stored and read with the job.
     /// </summary>
-    internal int SizeBytesLog2 => Ticket.SizeClassOf(SizeBytes);
+    public int SizeBytesLog2 => Ticket.SizeClassOf(SizeBytes);
 
     /// <summary>
     /// Removes the opaque fields, but keeps the job's size, and the first byte of each field whose presence matters.

@@ -33,6 +33,14 @@ public sealed record ExpireSession(uint Session, FencingToken[] Started) : Comma
     internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.CreateRunRows(Session);
 }
 
+/// <summary>Records that an operator has drained a worker, so that later leaders give it no jobs either.</summary>
+public sealed record DrainSession(uint Session) : Command
+{
+    public override int MinFeatureLevel => FeatureLevels.Version1Rc3;
+
+    internal override Result Apply(JobEngine engine) => Result.FromCode(engine.GrantHandler.Drain(Session));
+}
+
 /// <summary>
 /// Leases runs to a session. Including its existing leases, the session may hold at most <see cref="WindowJobs"/>
 /// leases and <see cref="WindowBytes"/> of payload. A worker with a free slot always gets at least one job, even if the

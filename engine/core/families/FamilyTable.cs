@@ -32,6 +32,11 @@ internal sealed partial class FamilyTable(
         || (_childrenBySeq.TryGetValue(seq, out var child) && _groups[child.Group] is var group
             && (group.Stage == GroupStage.Cancelling || (group.IsAttached && IsBeingCancelled(group.ParentSeq))));
 
+    /// <summary>Whether a step will cancel a job, because an ancestor has given it up.</summary>
+    public bool AwaitsCancellation(long seq) =>
+        _steppingGroups.Count > 0 && _childrenBySeq.TryGetValue(seq, out var child) && _groups[child.Group] is var group
+        && (group.Stage == GroupStage.Cancelling || (group.IsAttached && AwaitsCancellation(group.ParentSeq)));
+
     /// <summary>
     /// Whether a failed child must not be requeued, because an ancestor has moved past it or given it up.
     /// </summary>

@@ -21,7 +21,7 @@ public static class RetentionRules
     /// <param name="outcome">The run's outcome.</param>
     /// <param name="steadyMs">The current time, on <see cref="ClockQueries.SteadyMs"/>.</param>
     /// <param name="floorInQueue">The queue's outcomes up to this sequence number have been evicted.</param>
-    /// <param name="floorInCluster">The cluster's outcomes up to this sequence number have been evicted.</param>
+    /// <param name="floorInCluster">The namespace's outcomes up to this cluster number have been evicted.</param>
     public static bool IsRetained(in OutcomeRecord outcome, long steadyMs, long floorInQueue, long floorInCluster)
     {
         if (outcome.Seq == 0 || steadyMs >= outcome.ExpiresMs)

@@ -49,12 +49,13 @@ internal sealed partial class RunHistory
 
     /// <summary>Whether a deletion may have replaced this outcome with one that is retained for longer.</summary>
     /// <remarks>
-    /// Eviction erases the mark of a deletion. It also takes all but one hour off the retention, which cancels the
-    /// deletion's extension unless the retention is only one hour.
+    /// An unlisted outcome has lost the mark of its deletion. Eviction takes all but one hour off the retention, which
+    /// cancels the deletion's extension unless the retention is only one hour.
     /// </remarks>
-    public bool MayDeletionHaveExtended(in OutcomeRecord outcome) => outcome.ClusterOutcomeSeq > LastEvictedOutcome
+    public bool MayDeletionHaveExtended(in OutcomeRecord outcome) => outcome.ClusterOutcomeSeq > LastUnlistedOutcome
         ? _deletedOutcomes[outcome.ClusterOutcomeSeq]
-        : outcome.RetentionHours * RetentionPolicy.HourMs == Limits.MinRetentionMs;
+        : outcome.RetentionHours * RetentionPolicy.HourMs == Limits.MinRetentionMs
+            || (outcome.Seq != 0 && outcome.ClusterOutcomeSeq > GetLastEvictedOutcome(outcome.QueueId));
 
     /// <summary>
     /// Deletes a finished job that is not dead. The outcome is retained for at least an hour, so that the job's ID
@@ -63,7 +64,11 @@ internal sealed partial class RunHistory
     public void DeleteFinishedJob(in OutcomeRecord outcome)
     {
         Invariant.Holds(!outcome.State.IsFinalFailure());
-        _deletedOutcomes.Set(outcome.ClusterOutcomeSeq);
+        if (outcome.ClusterOutcomeSeq > LastUnlistedOutcome || !entry.Rules.HasNamespaceHistories)
+        {
+            _deletedOutcomes.Set(outcome.ClusterOutcomeSeq);
+        }
+
         queues[outcome.QueueId].ExtendRetentionTo(entry.SteadyMs + Limits.MinRetentionMs);
         reads.Put(outcome with
         {
@@ -106,11 +111,11 @@ internal sealed partial class RunHistory
     /// <param name="endedMs">When the page's last run finished.</param>
     public bool MayPageBeRetained(long number, long endedMs) =>
         Math.Min(entry.SteadyMs, entry.ClockMs) - endedMs
-            < (number > LastEvictedOutcome ? queues.LongestRetentionMs : Limits.MinRetentionMs);
+            < (number > LastUnlistedOutcome ? queues.LongestRetentionMs : Limits.MinRetentionMs);
 
     private void MarkDeletedUnlessEvicted(in OutcomeRecord outcome)
     {
-        if (outcome.ClusterOutcomeSeq > LastEvictedOutcome)
+        if (outcome.ClusterOutcomeSeq > LastUnlistedOutcome)
         {
             _deletedOutcomes.Set(outcome.ClusterOutcomeSeq);
         }

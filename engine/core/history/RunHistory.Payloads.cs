@@ -153,7 +153,7 @@ internal sealed partial class RunHistory
                     ReleasePayload(run.Seq);
                     ReportFinishedJob(run.Seq, TargetStatus.Gone);
                     families.Forget(run.Seq, cancelsChildren: false);
-                    queue.AdjustRunCount(run.IsOutcomeUnknown ? RunState.Unknown : RunState.Dead, -1);
+                    RemoveDeadJob(queue, run.IsOutcomeUnknown ? RunState.Unknown : RunState.Dead);
                 }
             }
 
@@ -205,6 +205,6 @@ internal sealed partial class RunHistory
         return hours == RetentionRules.NeverExpiresHours
             ? _replacedOutcomes[run.OutcomeNumberInCluster]
             : !RetentionRules.IsRetained(
-                in outcome, entry.SteadyMs, queue.ReadOnlyRow.LastEvictedOutcome, LastEvictedOutcome);
+                in outcome, entry.SteadyMs, queue.ReadOnlyRow.LastEvictedOutcome, GetLastEvictedOutcome(queue.Number));
     }
 }

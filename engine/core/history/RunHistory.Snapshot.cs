@@ -6,7 +6,8 @@ internal sealed partial class RunHistory : ISnapshotPart
     public void SerializeFields(ref SnapshotFields fields)
     {
         LastOutcomeNumber = fields.Serialize(LastOutcomeNumber);
-        LastEvictedOutcome = fields.Serialize(LastEvictedOutcome);
+        LastUnlistedOutcome = fields.Serialize(LastUnlistedOutcome);
+        _lastEvictedByCluster = fields.Version >= 3 ? fields.Serialize(_lastEvictedByCluster) : 0;
         NextPurgeQueueIndex = fields.Serialize(NextPurgeQueueIndex);
         fields.Serialize(_deadRunsWithPayload);
         fields.SerializeLargeList(

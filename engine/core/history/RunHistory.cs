@@ -18,17 +18,48 @@ internal sealed partial class RunHistory(
     FamilyTable families,
     UndoTable undo) : IDisposable
 {
+    // A larger payload is dropped when its job can no longer run.
+    private const int MaxKeptPayloadBytes = 1_024;
+
     /// <summary>Sequence number of the newest outcome in the cluster.</summary>
     public long LastOutcomeNumber { get; set; }
 
-    /// <summary>Outcomes up to this sequence number have been evicted.</summary>
-    public long LastEvictedOutcome { get; set; }
+    /// <summary>Outcomes up to this sequence number have left the history pages, once they are an hour old.</summary>
+    public long LastUnlistedOutcome { get; set; }
+
+    // What the cluster's limit had evicted when namespaces got their own. Some nodes may have compacted these outcomes.
+    private long _lastEvictedByCluster;
 
     /// <summary>Whether a run's outcome is still retained.</summary>
     public bool IsRetained(in OutcomeRecord outcome) =>
         outcome.Seq != 0
         && RetentionRules.IsRetained(
-            in outcome, entry.SteadyMs, queues[outcome.QueueId].LastEvictedOutcome, LastEvictedOutcome);
+            in outcome, entry.SteadyMs, queues[outcome.QueueId].LastEvictedOutcome,
+            GetLastEvictedOutcome(outcome.QueueId));
+
+    /// <summary>The outcomes of a queue's namespace up to this number in the cluster have been evicted.</summary>
+    public long GetLastEvictedOutcome(uint queue) => entry.Rules.HasNamespaceHistories
+        ? Math.Max(_lastEvictedByCluster, queues.GetNamespaceOfQueue(queue).History.LastEvictedOutcome)
+        : LastUnlistedOutcome;
+
+    /// <summary>Whether a queue or its namespace has ever exceeded its limit of outcomes.</summary>
+    public bool HasEvicted(uint queue) =>
+        queues[queue].ReadOnlyRow.LastEvictedOutcome > 0 || GetLastEvictedOutcome(queue) > 0;
+
+    /// <summary>Gives each namespace its own outcome limit, and charges it an estimate for its dead jobs.</summary>
+    public void DivideAmongNamespaces()
+    {
+        _lastEvictedByCluster = LastUnlistedOutcome;
+        foreach (var queue in queues.All)
+        {
+            var count = queue.ReadOnlyRow.DeadCount + queue.ReadOnlyRow.UnknownOutcomeCount;
+            queues.GetNamespace(queue.NamespaceNumber).History.AddDeadJobs(count, count * MaxKeptPayloadBytes);
+        }
+    }
+
+    /// <summary>Charges the record of an attempt to its namespace.</summary>
+    public void ChargeAttempt(QueueState queue, int errorBytes) => FindNamespaceHistory(queue)?.Charge(
+        NamespaceHistory.BytesPerJob + errorBytes, entry.SteadyMs, queue.Retention.GetRetentionHours(RunState.Dead));
 
     /// <summary>Whether a job's ID and outcome are kept beyond its retention.</summary>
     public bool IsIdReserved(long seq) => batches.FindByJob(seq) is not null || IsPinnedOrUndoable(seq);
@@ -49,7 +80,9 @@ internal sealed partial class RunHistory(
     /// for failed runs.
     /// </param>
     /// <param name="neverExpires">Whether to retain the outcome until another outcome replaces it.</param>
-    public long WriteOutcome(OutcomeRecord outcome, long previous, int successHours, bool neverExpires)
+    /// <param name="payloadBytes">The size of the job, if it was live until now.</param>
+    public long WriteOutcome(
+        OutcomeRecord outcome, long previous, int successHours, bool neverExpires, long payloadBytes)
     {
         Invariant.Holds(outcome.Seq > 0);
         Invariant.Holds(outcome.State > RunState.Leased);
@@ -69,6 +102,16 @@ internal sealed partial class RunHistory(
                 : outcome.State != RunState.Succeeded ? hours
                 : Math.Max(hours, Math.Min(successHours, queue.Retention.GetRetentionHours(RunState.Dead))),
         };
+        var recordBytes = NamespaceHistory.BytesPerJob + outcome.ResultOrError.Length;
+        if (outcome.State.IsFinalFailure())
+        {
+            FindNamespaceHistory(queue)?.AddDeadJobs(1, recordBytes + payloadBytes);
+        }
+        else
+        {
+            ChargeFinishedJobs(queue, 1, recordBytes, payloadBytes, outcome.RetentionHours);
+        }
+
         StoreOutcome(
             queue, neverExpires ? outcome with { RetentionHours = RetentionRules.NeverExpiresHours } : outcome);
         batches.RecordOutcome(
@@ -79,7 +122,7 @@ internal sealed partial class RunHistory(
     }
 
     /// <summary>Writes the outcomes of a group of successful plain runs (runs with no options of their own).</summary>
-    public void WriteSuccessOutcomes(SuccessRecord successes)
+    public void WriteSuccessOutcomes(SuccessRecord successes, long payloadBytes)
     {
         var queue = queues[successes.QueueNumber];
         var hours = queue.Retention.GetRetentionHours(RunState.Succeeded);
@@ -93,6 +136,8 @@ internal sealed partial class RunHistory(
         };
         queue.ExtendRetentionTo(entry.SteadyMs + queues.LongestRetentionMs);
         reads.Put(in successes);
+        var count = successes.RunSeqs.Length;
+        ChargeFinishedJobs(queue, count, count * NamespaceHistory.BytesPerJob, payloadBytes, hours);
         foreach (var run in successes.RunSeqs.Span)
         {
             AdvanceOutcomeCounters(queue, RunState.Succeeded);
@@ -117,7 +162,7 @@ internal sealed partial class RunHistory(
     public bool InvalidateOutcome(in OutcomeRecord outcome, bool isDismissed = false)
     {
         Invariant.Holds(outcome.State.IsFinalFailure());
-        queues[outcome.QueueId].AdjustRunCount(outcome.State, -1);
+        RemoveDeadJob(queues[outcome.QueueId], outcome.State);
         batches.RemoveOutcome(
             outcome.Seq, outcome.State, isDismissed,
             wasBlocking: outcome.RetentionHours == RetentionRules.NeverExpiresHours);
@@ -186,12 +231,33 @@ internal sealed partial class RunHistory(
         _deletedOutcomes.Dispose();
     }
 
+    private NamespaceHistory? FindNamespaceHistory(QueueState queue) =>
+        entry.Rules.HasNamespaceHistories ? queues.GetNamespace(queue.NamespaceNumber).History : null;
+
+    // A dropped payload occupies the disk until compaction reaches it.
+    private void ChargeFinishedJobs(QueueState queue, int count, long recordBytes, long payloadBytes, int hours)
+    {
+        var keptBytes = Math.Min(payloadBytes, count * MaxKeptPayloadBytes);
+        FindNamespaceHistory(queue)?.Charge(recordBytes + keptBytes, entry.SteadyMs, hours);
+        if (payloadBytes > keptBytes)
+        {
+            FindNamespaceHistory(queue)?.Charge(payloadBytes - keptBytes, entry.SteadyMs, hours: 1);
+        }
+    }
+
+    private void RemoveDeadJob(QueueState queue, RunState state)
+    {
+        queue.AdjustRunCount(state, -1);
+        FindNamespaceHistory(queue)?.RemoveDeadJob();
+    }
+
     private void AdvanceOutcomeCounters(QueueState queue, RunState state)
     {
         LastOutcomeNumber++;
         queue.LastOutcomeNumber++;
-        LastEvictedOutcome = Math.Max(LastEvictedOutcome, LastOutcomeNumber - Limits.MaxOutcomesPerCluster);
-        _deletedOutcomes.Clear(LastEvictedOutcome);
+        LastUnlistedOutcome = Math.Max(LastUnlistedOutcome, LastOutcomeNumber - Limits.MaxOutcomesPerCluster);
+        _deletedOutcomes.Clear(LastUnlistedOutcome);
+        FindNamespaceHistory(queue)?.CountOutcome(LastOutcomeNumber);
         queue.LastEvictedOutcome =
             Math.Max(queue.LastEvictedOutcome, queue.LastOutcomeNumber - Limits.MaxOutcomesPerQueue);
         queue.AdjustRunCount(state, 1);

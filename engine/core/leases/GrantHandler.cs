@@ -47,6 +47,17 @@ internal sealed class GrantHandler(
         return Result.FromCode(ResultCode.Done, granted) with { Items = _expiredRuns.ToArray() };
     }
 
+    public ResultCode Drain(uint number)
+    {
+        if (!leases.TryFindSession(number, out var session))
+        {
+            return ResultCode.SessionExpired;
+        }
+
+        session.IsDrained = true;
+        return ResultCode.Done;
+    }
+
     public ResultCode SetPause(SetMaintenancePause set)
     {
         if (!CommandBounds.IsValidNote(set.Note))

@@ -30,6 +30,9 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
     /// <summary>Whether the session is expiring, which can take several log entries. It gets no new leases.</summary>
     public bool IsExpiring { get; set; }
 
+    /// <summary>See <see cref="DrainSession"/>.</summary>
+    public bool IsDrained { get; set; }
+
     /// <summary>
     /// Whether prefetching is suspended because the next run needs a free worker slot. Otherwise prefetched runs would
     /// take every slot as it frees up and starve that run.
@@ -64,12 +67,14 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
         FirstLeaseSlot = fields.Serialize(FirstLeaseSlot);
         LastLeaseSlot = fields.Serialize(LastLeaseSlot);
         WorkerQuarantine.SerializeFields(ref fields);
+        IsDrained = fields.Version >= 3 && fields.Serialize(IsDrained);
     }
 
     public SessionView ToView() => new(
         Number, Id, NamespaceNumber, QueueNumbers, TtlMs, WorkerName, LeasedCount, LeasedBytes)
     {
         IsExpiring = IsExpiring,
+        IsDrained = IsDrained,
         OpenedAtMs = OpenedAtMs,
         WorkerVersion = WorkerVersion,
         CallerName = CallerName,

@@ -105,5 +105,23 @@ public static class RuleTable
 
         /// <summary>A job of a missing batch is not mistaken for another batch's job with the same full ID.</summary>
         public bool ChecksBatchBeforeId => rules >= Rules.Rc3;
+
+        /// <summary>No job that a removal or a move has selected is leased, because all are marked first.</summary>
+        public bool MarksBeforeSweep => rules >= Rules.Rc3;
+
+        /// <summary>A job with saved state or children is protected like a leased job.</summary>
+        public bool ProtectsBegunJobs => rules >= Rules.Rc3;
+
+        /// <summary>A job inherits each retry setting that it omits, and not only a whole retry policy.</summary>
+        public bool InheritsRetriesByField => rules >= Rules.Rc3;
+
+        /// <summary>A deleted queue that is created again for one of its jobs gets back its settings.</summary>
+        public bool RestoresQueueSettings => rules >= Rules.Rc3;
+
+        /// <summary>Each namespace has its own outcome limit, and an account of its finished jobs.</summary>
+        public bool HasNamespaceHistories => rules >= Rules.Rc3;
+
+        /// <summary>Setting time back keeps the head of an ordered key before the key's other jobs.</summary>
+        public bool KeepsKeyOrderInRewinds => rules >= Rules.Rc3;
     }
 }

@@ -4,11 +4,14 @@ namespace Sched.Engine;
 public sealed class BulkOperationQueries
 {
     private readonly ApplyContext _applyContext;
+    private readonly QueueTable _queues;
     private readonly BulkTable _bulkOperations;
+    private readonly BulkMarks _marks;
     private readonly UndoTable _undo;
 
-    internal BulkOperationQueries(ApplyContext entry, BulkTable bulk, UndoTable undo) =>
-        (_applyContext, _bulkOperations, _undo) = (entry, bulk, undo);
+    internal BulkOperationQueries(
+        ApplyContext entry, QueueTable queues, BulkTable bulk, BulkMarks marks, UndoTable undo) =>
+        (_applyContext, _queues, _bulkOperations, _marks, _undo) = (entry, queues, bulk, marks, undo);
 
     /// <summary>Running and recently finished bulk operations, oldest first.</summary>
     public IReadOnlyList<BulkView> RetainedOperations => _bulkOperations.AllOperations;
@@ -18,6 +21,29 @@ public sealed class BulkOperationQueries
 
     /// <summary>The running and recently finished bulk operations of a namespace, oldest first.</summary>
     public IReadOnlyList<BulkView> ListInNamespace(string ns) => _bulkOperations.ListInNamespace(ns);
+
+    /// <summary>The oldest jobs that an operation has marked.</summary>
+    public long[] ListMarked(string ns, string id, int maxCount)
+    {
+        var seqs = new List<long>();
+        for (var seq = 0L;
+            seqs.Count < maxCount && _queues.TryFindNamespace(ns, out var found)
+                && (seq = _marks.FindNext(found.Number, id, seq)) > 0;)
+        {
+            seqs.Add(seq);
+        }
+
+        return [.. seqs];
+    }
+
+    /// <summary>Whether a bulk operation has marked a job, which is therefore not leased.</summary>
+    public bool IsMarked(uint ns, long seq) => _marks.IsMarked(ns, seq);
+
+    /// <summary>Whether an undo can restore any job of a namespace.</summary>
+    public bool HasUndoableJobs(uint ns) => _queues.GetNamespace(ns).UndoBytes > 0;
+
+    /// <inheritdoc cref="UndoTable.FindNextRetained"/>
+    public (long Seq, uint Namespace) FindNextUndoable(long afterSeq) => _undo.FindNextRetained(afterSeq);
 
     /// <summary>Describes the undo of a cancellation; null if there is none with this ID that can be undone.</summary>
     public UndoView? FindUndo(string ns, string id) => _undo.Find(ns, id) is { } found

@@ -20,6 +20,12 @@ public sealed class HistoryQueries
     /// <inheritdoc cref="RunHistory.RejectedFollowUps"/>
     public IReadOnlyList<RejectedFollowUp> RejectedFollowUps => [.. _history.RejectedFollowUps];
 
+    /// <inheritdoc cref="RunHistory.LastUnlistedOutcome"/>
+    public long LastUnlistedOutcome => _history.LastUnlistedOutcome;
+
+    /// <inheritdoc cref="RunHistory.HasEvicted"/>
+    public bool HasEvicted(uint queue) => _history.HasEvicted(queue);
+
     /// <summary>Whether a run's outcome is still retained.</summary>
     public bool IsRetained(in OutcomeRecord outcome) => _history.IsRetained(in outcome);
 

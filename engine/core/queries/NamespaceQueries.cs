@@ -8,9 +8,10 @@ public sealed class NamespaceQueries
     private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
     private readonly VersionTable _keyVersions;
+    private readonly AnswerTable _answers;
 
-    internal NamespaceQueries(ApplyContext entry, QueueTable queues, VersionTable keyVersions) =>
-        (_applyContext, _queues, _keyVersions) = (entry, queues, keyVersions);
+    internal NamespaceQueries(ApplyContext entry, QueueTable queues, VersionTable keyVersions, AnswerTable answers) =>
+        (_applyContext, _queues, _keyVersions, _answers) = (entry, queues, keyVersions, answers);
 
     /// <summary>The names of all namespaces, in order.</summary>
     public IReadOnlyList<string> Names => [.. _queues.Namespaces.Select(static ns => ns.Name)];
@@ -32,6 +33,17 @@ public sealed class NamespaceQueries
                 && _applyContext.SteadyMs - ns.LastRunSkippedByQuota.AtMs < withinMs)
             .Select(static ns => (ns.Name, ns.LastRunSkippedByQuota.Quota)),
     ];
+
+    /// <summary>What each namespace occupies on every node.</summary>
+    public NamespaceAccount[] ListAccounts() =>
+        [.. _queues.Namespaces.Select(ns => ns.GetAccount(_applyContext.SteadyMs))];
+
+    /// <summary>The quota that has no room for a job of this size; Done for none.</summary>
+    public ResultCode CheckJobQuota(string name, int sizeBytesLog2) =>
+        _queues.TryFindNamespace(name, out var ns) ? ns.CheckJobQuota(sizeBytesLog2) : ResultCode.Done;
+
+    /// <summary>Whether an earlier try of a call has got a final answer for a job that was not created.</summary>
+    public bool HasAnswer(uint ns, long call, in NewJob job) => _answers.Find(ns, call, in job) is not null;
 
     public bool TryGetNumber(string name, out uint number)
     {

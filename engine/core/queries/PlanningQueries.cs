@@ -26,8 +26,10 @@ public sealed class PlanningQueries
     /// <param name="except">Schedules to skip; null for none.</param>
     /// <param name="unarmedOnly">Whether to list only schedules that have no planned occurrence left.</param>
     /// <param name="maxBytes">Stops when the total job payload size reaches this limit.</param>
+    /// <param name="mayPlan">Takes a schedule's ID and its namespace's number. Null allows all.</param>
     public IReadOnlyList<PlanningRequest> ListUnplanned(
-        int maxCount, IReadOnlySet<long>? except = null, bool unarmedOnly = false, long maxBytes = long.MaxValue)
+        int maxCount, IReadOnlySet<long>? except = null, bool unarmedOnly = false, long maxBytes = long.MaxValue,
+        Func<long, uint, bool>? mayPlan = null)
     {
         var (result, unplanned) = (new List<PlanningRequest>(), _schedules.UnplannedSchedules);
         for (var armedCount = 0; armedCount < (unarmedOnly ? 1 : ScheduleTable.MaxArmedOccurrences); armedCount++)
@@ -36,7 +38,7 @@ public sealed class PlanningQueries
             for (; schedule != 0 && result.Count < maxCount && maxBytes > 0;
                 schedule = unplanned.FindNextScheduleId(armedCount, schedule))
             {
-                if (except is null || !except.Contains(schedule))
+                if (except?.Contains(schedule) != true && mayPlan?.Invoke(schedule, GetNamespace(schedule)) != false)
                 {
                     result.Add(CreateRequestForSchedule(schedule, armedCount));
                     maxBytes -= result[^1].MaxPayloadBytes;
@@ -75,6 +77,9 @@ public sealed class PlanningQueries
 
         return (outdated, end < _schedules.SlotCount ? end : -1);
     }
+
+    private uint GetNamespace(long schedule) =>
+        _schedules.TryGetSlot(schedule, out var slot) ? _schedules.PeekRow(slot).NamespaceId : 0;
 
     private PlanningRequest CreateRequestForSchedule(long schedule, int armedCount)
     {

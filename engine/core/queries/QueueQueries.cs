@@ -140,7 +140,7 @@ public sealed class QueueQueries
 
     /// <summary>The effective policy of a job in its current queue.</summary>
     public RunPolicy GetEffectivePolicy(in JobRecord job, uint queue) =>
-        (job.Spec.Policy ?? RunPolicy.Unset).WithQueueDefaults(_queues[queue].EffectivePolicy);
+        (job.Spec.Policy ?? RunPolicy.Unset).WithQueueDefaults(_queues[queue].EffectivePolicy, _applyContext.Rules);
 
     /// <summary>
     /// Lists queues whose last attempt failed or whose jobs are waiting for a worker, and ordered queues that have

@@ -26,8 +26,8 @@ public sealed class WaitQueries
     public WaitView? FindSuspension(long seq) => _waits.FindSuspension(seq);
 
     /// <summary>
-    /// Adds what must finish before a job can start: the pending targets of its waits, and the job that is first in
-    /// line for its ordered key. Adds nothing for a job that has finished.
+    /// Adds what must finish before a job can start: the pending targets of its waits, and the jobs that go first for
+    /// its ordered and unique keys. Adds nothing for a job that has finished.
     /// </summary>
     public void ListPrerequisites(long seq, ICollection<WaitTarget> into)
     {
@@ -42,6 +42,11 @@ public sealed class WaitQueries
             into.Add(new WaitTarget(first, IsBatch: false));
         }
 
+        if (_runs.KeyTakeovers.TryFindByNewerRun(seq, out var takeover) && takeover.NewerMustWait)
+        {
+            into.Add(new WaitTarget(takeover.OlderRunSeq, IsBatch: false));
+        }
+
         // A job is suspended only after its dependencies have released it.
         if ((FindSuspension(seq) ?? FindDependencies(seq)) is { HasEnded: false } wait)
         {
@@ -52,10 +57,11 @@ public sealed class WaitQueries
         }
     }
 
-    /// <summary>Whether a running job can be a prerequisite: it is awaited, a child, or holds an ordered key.</summary>
+    /// <summary>Whether a running job can be a prerequisite: it is awaited, a child, or holds a key.</summary>
     /// <param name="seq">The job.</param>
     /// <param name="batch">The number of its batch; 0 for none.</param>
     public bool MayBePrerequisite(long seq, long batch) => _ready.FindFirstInLine(seq) == seq
+        || _runs.KeyTakeovers.FindWaitingRun(seq) != 0
         || _families.FindGroupOf(seq) is not null
         || _waits.IsAwaited(new WaitTarget(seq, IsBatch: false))
         || _waits.IsAwaited(new WaitTarget(batch, IsBatch: true));

@@ -6,6 +6,9 @@ internal sealed class NamespaceState(uint number, string name)
     // The margin keeps schedules running in a namespace that submissions have filled.
     private const int ScheduleRunQuotaFactor = 2;
 
+    private const int MemoryBytesPerRow = 100;
+    private const int MemoryBytesPerSchedule = 1_000;
+
     private NamespaceLimits _limits = NamespaceLimits.Default;
     private Rate _submitRate;
     private RateLimiter _submitRateLimiter;
@@ -110,12 +113,20 @@ internal sealed class NamespaceState(uint number, string name)
 
     public NamespaceLimits Quotas => _limits;
 
+    public NamespaceHistory History { get; } = new();
+
     /// <summary>The number of queues, including <see cref="DeletedQueueCount"/>.</summary>
     public int QueueCount => QueueNumbersByName.Count + DeletedQueueCount;
 
     public bool HasCapacityForQueue => QueueCount < _limits.Queues;
 
     public bool HasCapacityForSchedules(int count) => ScheduleCount + ScheduleSetCount + count <= _limits.Schedules;
+
+    public NamespaceAccount GetAccount(long steadyMs) => new(
+        Name, LiveJobCount,
+        DiskBytes: UsedQuotaBytes + (LiveJobCount * NamespaceHistory.BytesPerJob) + History.CountBytes(steadyMs),
+        MemoryBytes: ResumeBytes + (ScheduleCount * MemoryBytesPerSchedule)
+            + ((LiveJobCount + History.DeadCount + RetainedVersionCount + KeyOverrideCount) * MemoryBytesPerRow));
 
     public void SetLimits(in NamespaceLimits limits, long nowMs)
     {
@@ -200,6 +211,10 @@ internal sealed class NamespaceState(uint number, string name)
         PayloadBytes = fields.Serialize(PayloadBytes);
         _reservedJobCount = fields.Serialize(_reservedJobCount);
         _reservedBytes = fields.Serialize(_reservedBytes);
+        if (fields.Version >= 3)
+        {
+            History.SerializeFields(ref fields);
+        }
     }
 
     public void SerializeKeyOverrideQuota(ref SnapshotFields fields) =>

@@ -192,6 +192,7 @@ internal sealed class QueueCommands(
             return ResultCode.NotEmpty;
         }
 
+        queue.LimitsAtDeletion = entry.Rules.RestoresQueueSettings ? queue.Limits : default;
         ready.SetQueueLimits(queue, default);
         ready.RemoveKeySettings(queue);
         queues.Delete(queue);

@@ -14,6 +14,9 @@ public readonly record struct QueueLimits(RunLimit WholeQueue, RunLimit PerKey)
         | (PerKey.MaxConcurrency > 0 ? LimitKinds.KeyConcurrency : LimitKinds.None)
         | (PerKey.Rate.IsSet ? LimitKinds.KeyRate : LimitKinds.None);
 
+    /// <summary>Returns these limits without the kinds that are set in <paramref name="other"/>.</summary>
+    public QueueLimits Except(QueueLimits other) => WithLimitsFrom(other.ConfiguredLimitKinds, default);
+
     /// <summary>Returns these limits, with those of the given kinds taken from <paramref name="other"/>.</summary>
     internal QueueLimits WithLimitsFrom(LimitKinds kinds, QueueLimits other) => new(
         new RunLimit(

@@ -20,6 +20,9 @@ internal struct QueueSettings
     /// <summary>The ID of the application that has declared them. It has no meaning if there are none.</summary>
     public long DeclaringAppId;
 
+    /// <summary>The limits of a deleted queue, which no longer apply, in case the queue is created again.</summary>
+    public QueueLimits LimitsAtDeletion;
+
     public static QueueSettings Empty => new() { DefaultPolicy = RunPolicy.Unset, PauseNote = "" };
 
     // Do not reorder the initializers: their order defines the serialized format.
@@ -35,5 +38,6 @@ internal struct QueueSettings
         PauseNote = fields.Serialize(PauseNote),
         DeclaredLimitKinds = fields.Serialize(DeclaredLimitKinds),
         DeclaringAppId = fields.Serialize(DeclaringAppId),
+        LimitsAtDeletion = fields.Version >= 3 ? LimitsAtDeletion.Serialize(ref fields) : default,
     };
 }

@@ -31,7 +31,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
         set
         {
             _settings.DefaultPolicy = value;
-            EffectivePolicy = value.WithQueueDefaults(RunPolicy.Default);
+            EffectivePolicy = value.WithDefaults();
         }
     }
 
@@ -63,6 +63,9 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     public ref long PurgeAtMs => ref _settings.PurgeAtMs;
 
     public const long PurgedMarker = -1;
+
+    /// <summary>See <see cref="QueueSettings.LimitsAtDeletion"/>.</summary>
+    public ref QueueLimits LimitsAtDeletion => ref _settings.LimitsAtDeletion;
 
     /// <summary>Whether any source has paused the queue, so that no runs are leased.</summary>
     public bool IsPaused => IsPausedByOperator || KeySettings is { IsQueuePaused: true };
@@ -189,6 +192,14 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
 
     // Queue IDs are 1-based and slots are 0-based. Rows are never removed, so the mapping is fixed.
     private ref QueueRow WritableRow => ref rows[(int)Number - 1];
+
+    /// <summary>Takes over a deleted queue's settings, except for its limits and its pause.</summary>
+    public void CopySettingsFrom(QueueState deleted)
+    {
+        Settings = deleted.Settings with { PurgeAtMs = 0, IsPaused = false, PauseNote = "" };
+        LimitsAtDeletion = default;
+        MaxHandlerPauseMs = deleted.MaxHandlerPauseMs;
+    }
 
     /// <summary>The settings of the runs with this key hash, which a collision may have replaced by the next.</summary>
     public KeySettingsRow GetKeySettings(long keyHash) => KeySettings is { } settings && keyHash != 0

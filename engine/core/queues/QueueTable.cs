@@ -116,7 +116,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
         return !isPlain && runs.TryGetOptionSlot(seq, out var optionSlot)
             && runs.OptionRows.GetReadOnly(optionSlot).Options.PolicyIndex >= 0
             ? runs.Policies[runs.OptionRows.GetReadOnly(optionSlot).Options.PolicyIndex].Policy
-                .WithQueueDefaults(queuePolicy)
+                .WithQueueDefaults(queuePolicy, entry.Rules)
             : queuePolicy;
     }
 

@@ -119,12 +119,13 @@ internal sealed partial class SaveHandler(
         return code == ResultCode.Done && IsAnyJobHeldUpBy(in run, suspension.Targets) ? ResultCode.WaitCycle : code;
     }
 
-    // Whether a target cannot finish before the run: it is the run itself, or is behind the run in its ordered key.
+    // Whether a target cannot finish before the run: it is the run itself, or waits for its ordered or unique key.
     private bool IsAnyJobHeldUpBy(in RunRow run, WaitTarget[] targets)
     {
         var (seq, keyHash) = (run.Seq, ready.HasOrderedKey(run.Ticket) ? ready.GetKeyHash(run.Seq) : 0);
         return Array.Exists(targets, target => !target.IsBatch
             && (target.Seq == seq
+                || (entry.Rules.ProtectsBegunJobs && target.Seq == runs.KeyTakeovers.FindWaitingRun(seq))
                 || (keyHash != 0 && runs.IsLive(target.Seq) && ready.GetKeyHash(target.Seq) == keyHash)));
     }
 
@@ -163,7 +164,7 @@ internal sealed partial class SaveHandler(
             return;
         }
 
-        // The wait comes first, because the transition cancels a run whose unique key was taken, and removes its waits.
+        // The wait comes first, because the transition may cancel the run, and then removes its waits.
         waits.Add(runs[slot].Seq, ns, WaitKind.Suspension, targets, entry.SteadyMs + suspension.MinMs);
         transitions.Suspend(slot, suspension.TimeoutMs);
     }

@@ -22,6 +22,9 @@ internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable que
 
     public bool HasStateOrGroups(long seq) => Find(seq) is { HasStateOrGroups: true };
 
+    /// <summary>Whether a run is half done even without a lease, so that nothing may replace it.</summary>
+    public bool HasBegun(long seq) => HasStateOrGroups(seq) && entry.Rules.ProtectsBegunJobs;
+
     /// <summary>Whether a save was accepted in the current lease of a leased run.</summary>
     public bool HasSavedInLease(in RunRow run) => Find(run.Seq) is { } row && row.SaveToken.Value == run.LeaseToken;
 

@@ -289,7 +289,10 @@ internal sealed partial class JobMutationHandler(
             return capacity;
         }
 
-        if (uniqueKeys.IsKeyHeld(in job))
+        // A holder that this job blocks could never finish, and so would prevent the requeue for ever.
+        var holder = uniqueKeys.FindHolder(in job);
+        if (holder != 0 && !(entry.Rules.ProtectsBegunJobs && ready.IsBlockedBy(holder, seq)
+            && !runs.KeyTakeovers.TryFindByNewerRun(holder, out _)))
         {
             return ResultCode.UniqueConflict;
         }
@@ -314,7 +317,7 @@ internal sealed partial class JobMutationHandler(
         families.OnRequeued(seq, job.NamespaceId, startsOver);
         waits.OnTargetChanged(new WaitTarget(seq, IsBatch: false), TargetStatus.Pending);
         var isParked = families.TryReopen(seq, dueMs);
-        var slot = Requeue(in job, in outcome, queue, isParked ? Ticket.MaxDue : dueMs, policy);
+        var slot = Requeue(in job, in outcome, queue, isParked ? Ticket.MaxDue : dueMs, policy, holder);
         ref var changed = ref runs.EditRow(slot);
         changed.DueClockEra = GetDueClockEra(dueMs, isDelay);
         changed.FirstDueMs = isParked ? entry.ClockMs : changed.FirstDueMs;
@@ -325,8 +328,8 @@ internal sealed partial class JobMutationHandler(
     private ResultCode AcquireQueueAndPolicy(in JobRecord job, uint lastQueue, out uint queue, out int policy)
     {
         (queue, policy) = (lastQueue, -1);
-        if (queues[lastQueue].PurgeAtMs != 0
-            && queues.FindOrCreateQueue(queues.GetNamespace(job.NamespaceId), queues[lastQueue].Name, out queue)
+        if (queues[lastQueue] is { PurgeAtMs: not 0 } deleted
+            && FindOrRecreateQueue(deleted, queues.GetNamespace(job.NamespaceId), out queue)
                 is not ResultCode.Done and var rejection)
         {
             return rejection;
@@ -337,11 +340,32 @@ internal sealed partial class JobMutationHandler(
             : ResultCode.Done;
     }
 
-    private int Requeue(in JobRecord job, in OutcomeRecord outcome, uint queue, long dueMs, int policy)
+    private ResultCode FindOrRecreateQueue(QueueState deleted, NamespaceState ns, out uint number)
+    {
+        var exists = ns.QueueNumbersByName.ContainsKey(deleted.Name);
+        var code = queues.FindOrCreateQueue(ns, deleted.Name, out number);
+        if (code == ResultCode.Done && !exists && entry.Rules.RestoresQueueSettings)
+        {
+            queues[number].CopySettingsFrom(deleted);
+            ready.SetQueueLimits(queues[number], deleted.LimitsAtDeletion);
+        }
+
+        return code;
+    }
+
+    private int Requeue(in JobRecord job, in OutcomeRecord outcome, uint queue, long dueMs, int policy, long keyHolder)
     {
         history.InvalidateOutcome(in outcome);
         transitions.MarkLive(in job, queues[queue], policy);
-        uniqueKeys.AcquireKey(in job);
+        if (keyHolder == 0)
+        {
+            uniqueKeys.AcquireKey(in job);
+        }
+        else
+        {
+            uniqueKeys.PrecedeHolder(in job, keyHolder);
+        }
+
         var ticket = Ticket.Create(
             job.Seq, queue, Math.Max(dueMs, entry.ClockMs), job.Spec.Priority, job.Spec.SizeBytesLog2, TicketKind.Retry,
             job.HasDefaultOptions);

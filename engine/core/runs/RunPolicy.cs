@@ -5,7 +5,7 @@ namespace Sched.Engine;
 /// <summary>
 /// A run's retry, timeout and delivery policy. All times are in ms. Zero values are inherited from the queue.
 /// </summary>
-/// <param name="MaxAttempts">The attempt limit; 0 inherits the queue's retry policy.</param>
+/// <param name="MaxAttempts">The attempt limit.</param>
 /// <param name="BackoffMs">
 /// The delay after the first failure, doubled for each attempt. 0 uses <see cref="Delays"/> or the default delays.
 /// </param>
@@ -47,12 +47,25 @@ public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxM
     /// <summary>The effective attempt limit. An at-most-once run always has one attempt.</summary>
     public int EffectiveMaxAttempts => IsAtMostOnce ? 1 : MaxAttempts;
 
+    /// <summary>Whether the policy has delays or a backoff. They exclude each other, so they are one setting.</summary>
+    public bool HasDelays => BackoffMs > 0 || !Delays.IsEmpty;
+
+    /// <summary>A queue's policy, with the built-in defaults for what it omits.</summary>
+    public RunPolicy WithDefaults() => WithQueueDefaults(Default, Rules.Rc2);
+
     /// <summary>This policy, with unset fields inherited from the queue.</summary>
-    public RunPolicy WithQueueDefaults(RunPolicy queue) => (MaxAttempts > 0 ? this : queue) with
+    public RunPolicy WithQueueDefaults(RunPolicy queue, Rules rules)
     {
-        RunTimeoutMs = RunTimeoutMs > 0 ? RunTimeoutMs : queue.RunTimeoutMs,
-        Delivery = Delivery,
-    };
+        var whole = MaxAttempts > 0 ? this : queue;
+        var byField = rules.InheritsRetriesByField;
+        return (byField ? (HasDelays ? this : queue) : whole) with
+        {
+            MaxAttempts = whole.MaxAttempts,
+            MaxAgeMs = byField ? (MaxAgeMs > 0 ? MaxAgeMs : queue.MaxAgeMs) : whole.MaxAgeMs,
+            RunTimeoutMs = RunTimeoutMs > 0 ? RunTimeoutMs : queue.RunTimeoutMs,
+            Delivery = Delivery,
+        };
+    }
 
     // Writes or reads the policy in a snapshot. Do not reorder the arguments or initializers, because their order
     // defines the serialized format.

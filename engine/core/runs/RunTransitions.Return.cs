@@ -102,6 +102,7 @@ internal sealed partial class RunTransitions
             PreviousToken = new FencingToken(row.LastAttemptToken),
             ErrorMessage = detail,
         });
+        history.ChargeAttempt(queues[row.QueueId], detail.Length);
         if (isFailure || outcome is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut)
         {
             queues.RecordFailure(queues[row.QueueId], row.Seq);
@@ -153,7 +154,8 @@ internal sealed partial class RunTransitions
         }
 
         EnqueueRun(slot, isReturned: waitMs == 0);
-        if (runs.KeyTakeovers.TryFindByOlderRun(runs[slot].Seq, out var takeover))
+        if (runs.KeyTakeovers.TryFindByOlderRun(runs[slot].Seq, out var takeover)
+            && !savedStates.HasBegun(runs[slot].Seq))
         {
             FinishRun(slot, RunState.Cancelled, default, replacedBy: takeover.NewerRunSeq);
         }

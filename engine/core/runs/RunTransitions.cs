@@ -174,7 +174,7 @@ internal sealed partial class RunTransitions(
             MayHaveRunTwice = row.MayHaveRunTwice,
             ResultOrError = detail,
         };
-        WriteOutcome(in outcome);
+        WriteOutcome(in outcome, 1L << row.SizeBytesLog2);
         queues.RecordOutcome(queues[row.QueueId], row.Seq, state);
         MarkFinished(row.Ticket, state, replacedBy);
         runs.RemoveRow(slot);
@@ -189,13 +189,15 @@ internal sealed partial class RunTransitions(
     public void MarkBlockRunsSucceeded(SuccessRecord successes, ReadOnlySpan<Ticket> tickets)
     {
         var ns = queues.GetNamespaceOfQueue(successes.QueueNumber);
+        var payloadBytes = 0L;
         foreach (var position in successes.BlockPositions.Span)
         {
+            payloadBytes += 1L << tickets[position].SizeBytesLog2;
             runs.MarkFinished(tickets[position].Seq);
             ns.AdjustJobUsage(tickets[position].SizeBytesLog2, -1);
         }
 
-        history.WriteSuccessOutcomes(successes);
+        history.WriteSuccessOutcomes(successes, payloadBytes);
         queues.RecordSuccess(queues[successes.QueueNumber], successes.RunSeqs.Length);
         scheduleRuns.RecordFinishedBatches();
     }
@@ -217,7 +219,7 @@ internal sealed partial class RunTransitions(
             ReplacedBySeq = replacedBy,
             ScheduleId = runs.GetScheduleId(ticket.Seq),
         };
-        WriteOutcome(in outcome);
+        WriteOutcome(in outcome, 1L << ticket.SizeBytesLog2);
         queues.RecordOutcome(queues[ticket.Queue], ticket.Seq, state);
         MarkFinished(in ticket, state, replacedBy);
     }
@@ -283,11 +285,11 @@ internal sealed partial class RunTransitions(
         }
     }
 
-    private void WriteOutcome(in OutcomeRecord outcome) =>
+    private void WriteOutcome(in OutcomeRecord outcome, long payloadBytes = 0) =>
         scheduleRuns.RecordOutcome(in outcome, history.WriteOutcome(
             outcome, scheduleRuns.GetPreviousOutcomeSeq(in outcome),
             scheduleRuns.GetSuccessRetentionHours(outcome.ScheduleId),
-            neverExpires: ready.WouldBlockKey(outcome.Seq, outcome.State)));
+            neverExpires: ready.WouldBlockKey(outcome.Seq, outcome.State), payloadBytes));
 
     private void DequeueRun(RunState from, in Ticket ticket)
     {

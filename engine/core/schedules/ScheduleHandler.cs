@@ -15,6 +15,7 @@ internal sealed partial class ScheduleHandler(
     BatchTable batches,
     ScheduleChangeLog changeLog,
     VersionTable keyVersions,
+    SavedStateTable savedStates,
     ScheduleFiring firing)
 {
     public Result ApplyChange(ChangeSchedules change)
@@ -188,8 +189,9 @@ internal sealed partial class ScheduleHandler(
     private void CancelOrDetachRun(int schedule, long run, bool isCancelled)
     {
         entry.SpendWorkUnits(1);
-        var hasBatch = batches.FindByScheduleRun(run) is not null;
-        if (isCancelled || !(hasBatch || (runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased)))
+        var hasBegun = batches.FindByScheduleRun(run) is not null || savedStates.HasBegun(run)
+            || (runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased);
+        if (isCancelled || !hasBegun)
         {
             firing.CancelRun(run, isForced: false);
         }

@@ -21,8 +21,11 @@ public static class SectionVersions
     private static Rules[] ListFirstRules(EngineSection section) => section switch
     {
         EngineSection.Runs or EngineSection.Batches => [Rules.Initial, Rules.Rc1, Rules.Rc2],
-        EngineSection.Queues or EngineSection.Ready => [Rules.Initial, Rules.Rc1],
-        EngineSection.Leases or EngineSection.History or EngineSection.BulkOperations => [Rules.Initial, Rules.Rc2],
+        EngineSection.Queues => [Rules.Initial, Rules.Rc1, Rules.Rc3],
+        EngineSection.Ready => [Rules.Initial, Rules.Rc1],
+        EngineSection.Leases or EngineSection.History or EngineSection.BulkOperations =>
+            [Rules.Initial, Rules.Rc2, Rules.Rc3],
+        EngineSection.Versions => [Rules.Initial, Rules.Rc3],
         _ => [Rules.Initial],
     };
 }

@@ -200,7 +200,8 @@ internal sealed class RunFactory(
             ready.AddRun(queue, ticket);
         }
 
-        var state = isHeld || (claim.MustWaitForHolder && !isOrdered) ? RunState.Scheduled : RunState.Ready;
+        var isParked = isHeld || (claim.MustWaitForHolder && !ready.CanWaitInLine(in ticket));
+        var state = isParked ? RunState.Scheduled : RunState.Ready;
         return new ItemResult(ResultCode.Done, job.Seq, state, DueMs: job.DueMs);
     }
 

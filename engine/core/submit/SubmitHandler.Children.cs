@@ -34,14 +34,17 @@ internal sealed partial class SubmitHandler
             : null;
     }
 
-    // Whether an ancestor holds the child's unique key or ordered key, or is one of its dependencies.
+    // Whether an ancestor holds the child's unique key or ordered key, or is one of its dependencies. So may a job that
+    // waits for an ancestor's unique key.
     private bool IsHeldUpByAncestor(
         NamespaceState ns, in NewJob request, string queueName, ReadOnlySpan<long> keyHolders)
     {
         var firstInLine = FindFirstInLine(ns, in request, queueName);
         foreach (var ancestor in families.GetPath(request.Child!.Lease.Seq))
         {
-            if (keyHolders.Contains(ancestor) || ancestor == firstInLine || IsDependency(in request, ancestor))
+            if (keyHolders.Contains(ancestor) || ancestor == firstInLine || IsDependency(in request, ancestor)
+                || (entry.Rules.ProtectsBegunJobs && runs.KeyTakeovers.FindWaitingRun(ancestor) is > 0 and var newer
+                    && (IsDependency(in request, newer) || IsInLineOf(newer, firstInLine))))
             {
                 return true;
             }
@@ -49,6 +52,10 @@ internal sealed partial class SubmitHandler
 
         return false;
     }
+
+    private bool IsInLineOf(long seq, long firstInLine) =>
+        firstInLine != 0 && ready.FindFirstInLine(seq) == firstInLine
+        && !(runs.TryGetSlot(seq, out var slot) && ReadyRuns.IsParked(in runs[slot]));
 
     // The group's reservation does not cover a child's own wait, so the parent must be admitted for it.
     private bool TryAdmitDependencies(ChildRef child, TargetView[] dependencies) =>

@@ -33,6 +33,11 @@ internal sealed partial class SubmitHandler
             && Array.Exists(wait.Targets, each => each.Target == target);
     }
 
+    // Whether a job can be waiting for a batch, directly or through others. The engine does not search for the path.
+    private bool MayWaitFor(long seq, BatchState batch) =>
+        entry.Rules.ProtectsBegunJobs && waits.IsAwaited(new WaitTarget(batch.Number, IsBatch: true))
+        && (families.HasChildren(seq) || waits.FindSuspension(seq) is { HasEnded: false });
+
     // The job that is first in line for the new job's ordered key; 0 if there is none.
     private long FindFirstInLine(NamespaceState ns, in NewJob request, string queueName) =>
         !request.Spec.Key.IsEmpty && ns.QueueNumbersByName.TryGetValue(queueName, out var queue)

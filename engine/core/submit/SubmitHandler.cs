@@ -17,6 +17,7 @@ internal sealed partial class SubmitHandler(
     SavedStateTable savedStates,
     FamilyTable families,
     ClaimTable claims,
+    AnswerTable answers,
     AdmissionHandler admission,
     RunLookup lookup,
     UniqueKeys uniqueKeys,
@@ -42,12 +43,28 @@ internal sealed partial class SubmitHandler(
                 : ResultCode.Done;
             results[i] = request.SourceFollowUp is { } followUp
                 ? SubmitFollowUp(ns, in request, submit.Queues[request.QueueIndex], followUp)
-                : Submit(ns, in request, submit.Queues[request.QueueIndex], earlierRejection);
+                : SubmitOnce(ns, in request, submit, earlierRejection);
             isLimited |= SubmitOrder.IsLimitRejection(results[i].Code);
             runFactory.ExpireIfTooLate(in results[i]);
         }
 
         return new Result(ResultCode.Done, results, []);
+    }
+
+    private ItemResult SubmitOnce(NamespaceState? ns, in NewJob request, SubmitJobs submit, ResultCode earlierRejection)
+    {
+        if (ns is not null && answers.Find(ns.Number, submit.Call, in request) is { } first)
+        {
+            return first;
+        }
+
+        var answer = Submit(ns, in request, submit.Queues[request.QueueIndex], earlierRejection);
+        if (ns is not null)
+        {
+            answers.Record(ns.Number, submit.Call, in request, in answer);
+        }
+
+        return answer;
     }
 
     // Submits a follow-up job and removes it from the list of pending follow-ups, even if the submission is rejected.
@@ -178,8 +195,9 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(quotaCode);
         }
 
-        if (request.Child is not null && IsHeldUpByAncestor(
-            ns, in request, queueName, [conflict?.RunSeq ?? 0, claim.ReplacedJobSeq, claim.LeasedHolderSeq]))
+        if ((request.Child is not null && IsHeldUpByAncestor(
+                ns, in request, queueName, [conflict?.RunSeq ?? 0, claim.ReplacedJobSeq, claim.LeasedHolderSeq]))
+            || (batch is not null && claim.MustWaitForHolder && MayWaitFor(claim.LeasedHolderSeq, batch)))
         {
             return new ItemResult(ResultCode.WaitCycle);
         }

@@ -1,7 +1,7 @@
 namespace Sched.Engine;
 
 /// <summary>
-/// Records that a newer job has taken over a unique key from an older job that is leased. If the newer job finishes
+/// Records that a newer job has taken over a unique key from an older job that has begun. If the newer job finishes
 /// unsuccessfully, the key reverts to the older job.
 /// </summary>
 /// <param name="OlderRunSeq">The run that previously held the key.</param>
@@ -13,7 +13,7 @@ internal readonly record struct UniqueKeyTakeover(
     long OlderRunSeq, long NewerRunSeq, bool NewerMustWait, NameKey UniqueKey, UniqueKeyTerms OlderRunTerms);
 
 /// <summary>
-/// Tracks the leased runs whose unique key has been taken over by a newer job. Each run has at most one takeover.
+/// Tracks the runs whose unique key has been taken over by a newer job. Each run has at most one takeover.
 /// </summary>
 internal sealed class UniqueKeyTakeovers
 {
@@ -32,6 +32,10 @@ internal sealed class UniqueKeyTakeovers
 
     /// <summary>Whether a run must wait for an older run to finish.</summary>
     public bool MustWaitForOlderRun(long seq) => TryFindByNewerRun(seq, out var takeover) && takeover.NewerMustWait;
+
+    /// <summary>The newer run that must wait for this run to finish; 0 for none.</summary>
+    public long FindWaitingRun(long older) =>
+        TryFindByOlderRun(older, out var takeover) && takeover.NewerMustWait ? takeover.NewerRunSeq : 0;
 
     public void Set(in UniqueKeyTakeover takeover)
     {

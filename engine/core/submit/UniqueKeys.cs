@@ -4,7 +4,8 @@ namespace Sched.Engine;
 /// Unique keys: at most one live job may hold a key. A key's record points to the last job that acquired it and is
 /// valid only while that job is live, so keys are never explicitly released.
 /// </summary>
-internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, RunTable runs, RunLookup lookup)
+internal sealed class UniqueKeys(
+    ApplyContext entry, EntryRecordCache reads, RunTable runs, SavedStateTable savedStates, RunLookup lookup)
 {
     /// <summary>
     /// Checks a new job against the live job that last acquired its unique key. Returns a result if the new job must
@@ -19,19 +20,19 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
         }
 
         var result = lookup.GetResult(holder);
-        var isLeased = result.State == RunState.Leased;
+        var hasBegun = result.State == RunState.Leased || savedStates.HasBegun(holder);
         var isReplacing = rule.OnConflict is UniqueConflict.Replace or UniqueConflict.Latest;
 
         // A job that has released its key, or is being cancelled, holds the key against nobody.
         var isReleased = terms.Scope == UniqueScope.WhilePending;
-        var isFree = isLeased && (isReleased || result.IsCancelling);
+        var isFree = hasBegun && (isReleased || result.IsCancelling);
         if (isReplacing && !isFree && !terms.CanBeChangedBy(rule.Owner))
         {
             return new ItemResult(ResultCode.NotYourKey);
         }
 
         var inheritedOwner = isReplacing && rule.Owner == 0 ? terms.Owner : 0;
-        if (isFree || (isLeased && rule.OnConflict == UniqueConflict.Latest))
+        if (isFree || (hasBegun && rule.OnConflict == UniqueConflict.Latest))
         {
             claim = new UniqueKeyClaim(
                 LeasedHolderSeq: holder, terms, MustWaitForHolder: !isReleased, inheritedOwner,
@@ -39,7 +40,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
             return null;
         }
 
-        if (!isLeased && isReplacing)
+        if (!hasBegun && isReplacing)
         {
             // The new job replaces the existing one. If the existing job was blocked by a running job, so is the new
             // one.
@@ -58,9 +59,15 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
         };
     }
 
-    /// <summary>Whether the last job to acquire this job's unique key is still live.</summary>
-    public bool IsKeyHeld(in JobRecord job) =>
-        job.Spec.Unique is { } rule && TryFindHolder(job.NamespaceId, rule.Key.Span, out _, out _);
+    /// <summary>The live job that holds this job's unique key; 0 for none.</summary>
+    public long FindHolder(in JobRecord job) =>
+        job.Spec.Unique is { } rule && TryFindHolder(job.NamespaceId, rule.Key.Span, out var seq, out _) ? seq : 0;
+
+    /// <summary>Lets a job that has become live again go before the job that has taken its key meanwhile.</summary>
+    public void PrecedeHolder(in JobRecord job, long holder) => runs.KeyTakeovers.Set(new UniqueKeyTakeover(
+        job.Seq, holder, NewerMustWait: job.Spec.Unique!.Scope != UniqueScope.WhilePending,
+        JobIds.HashUniqueKey(entry.HashKey, job.NamespaceId, job.Spec.Unique.Key.Span),
+        UniqueKeyTerms.FromRule(job.Spec.Unique)));
 
     /// <summary>
     /// Whether another job has acquired the unique key of a job whose records are kept. Compaction may have removed
@@ -102,7 +109,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryRecordCache reads, Run
 }
 
 /// <summary>What happens to other jobs when a new job takes their unique key.</summary>
-/// <param name="LeasedHolderSeq">The leased job whose key is taken over; 0 for none.</param>
+/// <param name="LeasedHolderSeq">The job that has begun, and whose key is taken over; 0 for none.</param>
 /// <param name="HolderTerms">The terms on which the leased job holds the key.</param>
 /// <param name="MustWaitForHolder">Whether the new job must wait for the leased job to finish.</param>
 /// <param name="InheritedOwner">The owner that keeps the key when an operator replaces its job; 0 for none.</param>

@@ -54,18 +54,24 @@ internal sealed class ClockRewinder(
         (_rewindMs, (_endedClockEra, _eraFirstSeq), _eraLastSeq) = (byMs, endedEra, runs.LastSeq);
         var readyTickets = new TicketList(pool);
         ready.DrainTickets(readyTickets);
+        var ordered = new TicketList(pool);
+        if (entry.Rules.KeepsKeyOrderInRewinds && ready.HasOrderedKeys)
+        {
+            MoveHeads(readyTickets, ordered);
+        }
+
         (_unscannedReadyTicketCount, _wheelTimeBeforeRewindMs) = (readyTickets.Count, runs.TimingWheel.Time);
         runs.TimingWheel.Rewind(Math.Min(runs.TimingWheel.Time, entry.ClockMs), readyTickets);
         _nextScheduleSlot = 0;
 
-        // Runs behind the head of an ordered key are put back at once, so that no new run can get between them.
-        var ordered = new TicketList(pool);
+        // The runs of ordered keys are put back at once, heads first, so that no new run can get between them.
+        var headCount = ordered.Count;
         ready.DrainOrderedTickets(ordered);
         var noLongerDue = new List<long>();
         while (ordered.Count > 0)
         {
-            var ticket = ordered.RemoveFirst();
-            if (runs.IsReadyTicketValid(in ticket) && ready.IsWaitingBehindHead(in ticket)
+            var (ticket, isHead) = (ordered.RemoveFirst(), headCount-- > 0);
+            if (runs.IsReadyTicketValid(in ticket) && (isHead || ready.IsWaitingBehindHead(in ticket))
                 && !ReinsertReadyTicket(in ticket))
             {
                 noLongerDue.Add(ticket.Seq);
@@ -73,6 +79,10 @@ internal sealed class ClockRewinder(
         }
 
         noLongerDue.ForEach(seq => ready.ReleaseKeyHead(seq, isForced: false));
+        if (entry.Rules.KeepsKeyOrderInRewinds)
+        {
+            ClearIfReadyTicketsAreScanned();
+        }
     }
 
     /// <summary>
@@ -101,11 +111,7 @@ internal sealed class ClockRewinder(
             }
 
             _unscannedReadyTicketCount--;
-            if (_unscannedReadyTicketCount == 0)
-            {
-                _rescheduledSeqs.Dispose();
-                _rescheduledSeqs = new SeqBits();
-            }
+            ClearIfReadyTicketsAreScanned();
         }
 
         return ReplanSchedules();
@@ -124,6 +130,32 @@ internal sealed class ClockRewinder(
     }
 
     public void Dispose() => _rescheduledSeqs.Dispose();
+
+    private void ClearIfReadyTicketsAreScanned()
+    {
+        if (_unscannedReadyTicketCount == 0)
+        {
+            _rescheduledSeqs.Dispose();
+            _rescheduledSeqs = new SeqBits();
+        }
+    }
+
+    private void MoveHeads(TicketList tickets, TicketList heads)
+    {
+        var moved = new SortedSet<long>();
+        for (var left = tickets.Count; left > 0; left--)
+        {
+            var ticket = tickets.RemoveFirst();
+            if (ticket.IsPlain || !runs.IsReadyTicketValid(in ticket) || !ready.HasOrderedKey(in ticket))
+            {
+                tickets.Append(in ticket);
+            }
+            else if (!ready.IsWaitingBehindHead(in ticket) && moved.Add(ticket.Seq))
+            {
+                heads.Append(in ticket);
+            }
+        }
+    }
 
     private bool ReplanSchedules()
     {

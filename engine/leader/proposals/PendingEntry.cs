@@ -127,7 +127,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer, lo
 
     private bool TryEncodeProposal(Proposal proposal, int reservedBytes)
     {
-        var targets = CountWaitTargets(proposal.Command);
+        var (targets, lengthBefore) = (CountWaitTargets(proposal.Command), writer.Length);
         if (_waitTargetCount + targets > MaxWaitTargetsPerEntry
             || !writer.TryAdd(
                 proposal.Id, proposal.Caller, DelayExtension.Apply(proposal.Command, LagMs), reservedBytes))
@@ -135,6 +135,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer, lo
             return false;
         }
 
+        proposal.EncodedBytes = writer.Length - lengthBefore;
         _proposals.Add(proposal);
         _waitTargetCount += targets;
         _hasClientCommand |= reservedBytes > 0;

@@ -67,6 +67,18 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         _ => 0,
     };
 
+    /// <summary>The bytes that the command has in the last entry that contained it.</summary>
+    public int EncodedBytes { get; set; }
+
+    /// <summary>The namespace for which the command is written; empty for none.</summary>
+    public string Payer => Command switch
+    {
+        SubmitJobs submit => submit.Namespace,
+        SubmitBlock submit => submit.Namespace,
+        PutSchedules put => put.Namespace,
+        _ => Owner,
+    };
+
     /// <summary>Whether the read budget of the last entry ended before the command's last item.</summary>
     public bool WasCutShort { get; private set; }
 

@@ -60,6 +60,8 @@ internal sealed partial class ProposalLanes : IDisposable
     /// <inheritdoc cref="IReplicatedLog.LastQuorumTimestamp"/>
     public long LastQuorumTimestamp => _replicatedLog.LastQuorumTimestamp;
 
+    public required RecentWrites RecentWrites { get; init; }
+
     /// <summary>Completes or fails when the last proposed rewind of cluster time does.</summary>
     public Task LastRewind { get; private set; } = Task.CompletedTask;
 
@@ -202,6 +204,14 @@ internal sealed partial class ProposalLanes : IDisposable
     {
         Invariant.Holds(applied.Term == entry.Term);
         Invariant.Holds(applied.Results.Length == entry.Proposals.Count);
+        foreach (var proposal in entry.Proposals)
+        {
+            if (proposal.Payer.Length > 0)
+            {
+                RecentWrites.Add(proposal.Payer, proposal.EncodedBytes);
+            }
+        }
+
         entry.CompleteProposals(applied);
         NotifyEntryFinished(entry);
         foreach (var unfinished in entry.Proposals.Where(static proposal => !proposal.Completion.IsCompleted))

@@ -42,6 +42,9 @@ internal sealed partial class ScheduleDriver(
     private readonly HashSet<long> _excludedIds = [];
     private readonly List<long> _postponedIds = [];
     private readonly HashSet<long> _recentlyFailedIds = [];
+
+    // The schedules that a pause waits for.
+    private readonly HashSet<long> _awaitedIds = [];
     private bool _isLeading;
     private bool _isScanScheduled;
     private bool _awaitsDispatcherIdle;
@@ -95,6 +98,13 @@ internal sealed partial class ScheduleDriver(
     public Task WhenNextBlockPlannedAsync() =>
         _runningBlockCount > 0 || _isScanScheduled ? _blockCompletion.Task : Task.CompletedTask;
 
+    /// <summary>Plans a schedule once more even if the disk is full, so that it can be paused.</summary>
+    public void PlanForPause(long scheduleId)
+    {
+        _awaitedIds.Add(scheduleId);
+        ScheduleScan();
+    }
+
     /// <summary>Lists the schedules whose current definition failed to be planned at the last attempt.</summary>
     public PlanningFailure[] ListFailures()
     {
@@ -146,24 +156,39 @@ internal sealed partial class ScheduleDriver(
     private void StartPlanningBlocks()
     {
         _isScanScheduled = false;
-        if (_isLeading && options.DiskStatus.IsFull)
+        var isFull = _isLeading && options.DiskStatus.IsFull;
+        var mayPlan = _isLeading ? FindDiskFilter(isFull) : null;
+        if (mayPlan is not null)
         {
             tasks.ObserveFailure(RescanAfterDelayAsync());
         }
-        else
+
+        while (_isLeading && _runningBlockCount < MaxConcurrentBlocks && (!isFull || _awaitedIds.Count > 0)
+            && options.FireTimeCalculator is not null && SelectNextBlock(mayPlan) is { Requests.Count: > 0 } block)
         {
-            while (_isLeading && _runningBlockCount < MaxConcurrentBlocks
-                && options.FireTimeCalculator is not null && SelectNextBlock() is { Requests.Count: > 0 } block)
-            {
-                _runningBlockCount++;
-                tasks.ObserveFailure(ProcessBlockAsync(options.FireTimeCalculator, block));
-            }
+            _runningBlockCount++;
+            tasks.ObserveFailure(ProcessBlockAsync(options.FireTimeCalculator, block));
         }
 
         if (_runningBlockCount == 0)
         {
+            _awaitedIds.Clear();
             SignalBlockCompleted();
         }
+    }
+
+    // Which schedules the disk space allows to plan; null for all.
+    private Func<long, uint, bool>? FindDiskFilter(bool isFull)
+    {
+        var names = options.DiskStatus.FillingNamespaces;
+        if (!isFull && names.Count == 0)
+        {
+            return null;
+        }
+
+        var stopped = host.Read(engine =>
+            names.Select(name => engine.Namespaces.TryGetNumber(name, out var number) ? number : 0).ToHashSet());
+        return (id, ns) => _awaitedIds.Remove(id) || !(isFull || stopped.Contains(ns));
     }
 
     private void SignalBlockCompleted()
@@ -178,7 +203,7 @@ internal sealed partial class ScheduleDriver(
     /// dispatcher is busy, selects only schedules that have run out of planned occurrences, so that planning does not
     /// delay the runs that are due. After <see cref="MaxTopUpDelay"/>, the others follow, one block at a time.
     /// </summary>
-    private PlanningBlock SelectNextBlock()
+    private PlanningBlock SelectNextBlock(Func<long, uint, bool>? mayPlan)
     {
         var (isFiring, hasTopUps) = host.Read(
             static engine => (engine.SchedulePlanning.IsFiring, engine.SchedulePlanning.HasSchedulesToTopUp));
@@ -188,7 +213,7 @@ internal sealed partial class ScheduleDriver(
             && (time.GetElapsedTime(since) < MaxTopUpDelay || _runningBlockCount > 0);
         var block = host.Read(engine => new PlanningBlock(
             engine.SchedulePlanning.ListUnplanned(
-                MaxSchedulesPerBlock, _excludedIds, unarmedOnly: defersTopUps, EntryWriter.MaxBytes),
+                MaxSchedulesPerBlock, _excludedIds, unarmedOnly: defersTopUps, EntryWriter.MaxBytes, mayPlan),
             engine.EpochUnixMs, engine.SchedulePlanning.TimeZoneData));
         _outdatedTimeZoneScanCursor =
             block.TimeZoneData.InstallCount == _timeZoneDataInstallCount ? _outdatedTimeZoneScanCursor : 0;
@@ -199,7 +224,7 @@ internal sealed partial class ScheduleDriver(
             Release(_postponedIds);
             ScheduleScan();
         }
-        else if (block.Requests.Count == 0 && _runningBlockCount == 0)
+        else if (block.Requests.Count == 0 && _runningBlockCount == 0 && mayPlan is null)
         {
             block = block with { Requests = SelectOutdatedSchedules() };
         }

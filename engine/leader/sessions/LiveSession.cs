@@ -92,7 +92,7 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public Task? Expiry { get; set; }
 
     /// <summary>True if an operator drained the worker, so it receives no new jobs.</summary>
-    public bool IsDrained { get; set; }
+    public bool IsDrained { get; set; } = view.IsDrained;
 
     /// <summary>The reason sent to the worker when the session closes.</summary>
     public string CloseReason { get; set; } = DisconnectReason.SessionExpired;

@@ -264,8 +264,10 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         var principal = context.Features.Get<Caller>()?.Principal ?? await authenticator.AuthenticateAsync(context);
         RoleFilter.ThrowIfDenied(GetRpcPath(context), principal);
         var client = CallerHeaders.GetQuotaKey(context, principal);
-        ApiErrors.ThrowIf(held.TryReserve(_authenticatedQuota, client, bytes + GetExtraHeaderBytes(context))
-            ? null
+        bytes += GetExtraHeaderBytes(context);
+        ApiErrors.ThrowIf(held.TryReserve(_authenticatedQuota, client, bytes) ? null
+            : bytes > _authenticatedQuota.MaxPerClient
+                ? ApiErrors.RequestNeedsTooMuchMemory(bytes, _authenticatedQuota.MaxPerClient)
             : ApiErrors.MemoryQuotaExceeded(client, _authenticatedQuota.MaxPerClient));
     }
 

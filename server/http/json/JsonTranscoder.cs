@@ -1,4 +1,5 @@
 using System.Buffers;
+using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Sched.Dashboard;
@@ -53,7 +54,7 @@ internal sealed class JsonTranscoder(
             context.Features.Set(route);
             RoleFilter.ThrowIfDenied(GetRpcPath(route), principal);
             var malformedJobs = new MalformedJobs();
-            var request = malformedJobs.CreateRequest(route, path, context.Request.Query, await ReadBodyAsync(context));
+            var request = CreateRequest(route, path, context, malformedJobs, await ReadBodyAsync(context));
             IdempotencyKey.Apply(context.Request, route, request);
             TraceHeaders.CopyToJobs(context.Request, request);
             if (route.IsEventStream)
@@ -90,6 +91,15 @@ internal sealed class JsonTranscoder(
             await HttpResponseWriter.SendErrorAsync(context, error, route?.BodyField ?? "");
 #pragma warning restore CA1508
         }
+    }
+
+    private static IMessage CreateRequest(
+        HttpRoute route, IReadOnlyDictionary<string, string> path, HttpContext context, MalformedJobs malformedJobs,
+        ReadOnlyMemory<byte> body)
+    {
+        var request = malformedJobs.CreateRequest(route, path, context.Request.Query, body);
+        QueueResets.Apply(body, request);
+        return request;
     }
 
     public static ItemError ToItemError(JsonFieldException failure)

@@ -82,7 +82,7 @@ internal sealed class ChildSubmitter(
             expansion, parent.Namespace, fields.Length, body.Headers.Length,
             body.Headers.Sum(static header => header.Key.Length + header.Value.Length));
         var jobs = ChildRequests.Inherit(request.Jobs.Skip(SkippedCount), record.Spec, parent.Queue);
-        Children = new Submission(node, parent.Namespace, caller, epoch, jobs)
+        Children = new Submission(node, parent.Namespace, caller, epoch, node.FeatureLevel, jobs)
         {
             Restrictions = caller.GetRestrictions(parent.Namespace),
         };

@@ -16,7 +16,7 @@ internal static class FamilyWaitReason
         FamilyWait.Children => node.Host.Read(engine => ExplainChildren(FindAwaitedGroup(engine, seq))),
         FamilyWait.Capacity => node.Host.Read(engine => ExplainCapacity(engine, ns, seq)),
         _ => $"The cluster could not accept its children, so it tries again {when}. "
-            + (node.NewWorkRejection?.Message
+            + (node.GetNewWorkRejection(ns, isForChildren: true)?.Message
                 ?? "Either the cluster was full, or they exceed the namespace's quota of queues, its limit of retry "
                 + "policies or its share of wait references. To see the quotas, run: schedctl namespace list"),
     };

@@ -75,7 +75,7 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
         var submitter = new ChildSubmitter(node, caller, parent, request, created, expansion);
         var ownBytes = await submitter.ValidateAsync(token);
         var quotaBytes = group?.QuotaBytes ?? GetGroupQuotaBytes(ownBytes);
-        if (node.NewWorkRejection is not null)
+        if (node.GetNewWorkRejection(parent.Namespace, isForChildren: true) is not null)
         {
             return await ProposeAsync(ChildrenAction.RetryLater);
         }

@@ -61,6 +61,14 @@ internal static class BulkFilter
         ApiErrors.ThrowIf(wanted.Length == 0
             ? ApiErrors.InvalidField("filter.states", "this operation does not apply to jobs in these states.")
             : null);
+
+        // A delete or a move cannot change a leased job, but counts it as rejected.
+        if (kind is BulkKind.Delete or BulkKind.Move && !filter.Failed
+            && (filter.States.Count == 0 || filter.States.Contains(JobState.Leased)))
+        {
+            wanted = [.. wanted, JobState.Leased];
+        }
+
         var narrow = filter.Clone();
         narrow.States.Clear();
         narrow.States.Add(wanted);

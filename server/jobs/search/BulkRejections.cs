@@ -26,7 +26,7 @@ internal static class BulkRejections
         {
             UndoSkipReason.WasLeased => ("WAS_LEASED", "A worker has had these jobs, so they may have run."),
             UndoSkipReason.Deleted => ("DELETED", "These jobs have since been deleted."),
-            UndoSkipReason.CancelledAgain => ("CANCELLED_AGAIN", "These jobs have since been cancelled by their IDs."),
+            UndoSkipReason.CancelledAgain => ("CANCELLED_AGAIN", "Another request has cancelled these jobs too."),
             UndoSkipReason.HasDependencies => ("HAS_DEPENDENCIES", "These jobs depend on other jobs or batches."),
             UndoSkipReason.HasDependents => ("HAS_DEPENDENTS", "Other jobs have waited for these jobs."),
             UndoSkipReason.InBatch => ("IN_BATCH", "These jobs belong to batches."),
@@ -63,8 +63,10 @@ internal static class BulkRejections
         var (reason, why) = rejection.Code switch
         {
             ResultCode.InvalidState => (ErrorReason.InvalidState,
-                "These jobs are leased, are suspended, are UNKNOWN and may have run already, or are children whose "
-                    + "outcome their parent still needs."),
+                "These jobs are leased, are suspended, no longer match, are UNKNOWN and may have run already, or are "
+                    + "children whose outcome their parent still needs."),
+            ResultCode.JobNotFound => (ErrorReason.JobNotFound,
+                "These jobs are no longer retained, or their records are corrupt."),
             ResultCode.ScheduleBusy => (ErrorReason.InvalidState,
                 "These jobs belong to schedules with a fixed delay that have another active run."),
             ResultCode.MoveBreaksOrder => (ErrorReason.InvalidState,

@@ -7,13 +7,12 @@ namespace Sched.Server.Jobs;
 /// <summary>Finds the next jobs for a bulk operation.</summary>
 internal sealed class BulkSearch(Replica node) : IBulkStepSource
 {
-    // The maximum number of jobs per step. It is below the engine's limit, so that a step does not noticeably delay
-    // submissions and workers.
-    private const int MaxJobsPerStep = 256;
-
     // The maximum total size of the jobs in one step. It is limited because the engine is blocked while it reads their
     // records.
     private const int MaxBytesPerStep = 4 << 20;
+
+    // A sweep can exceed MaxBytesPerStep by this many jobs.
+    private const int JobsPerRead = 32;
 
     // How often an undo waits at corrupt records before it starts to skip their jobs.
     private const int MaxCorruptionWaits = 30;
@@ -27,8 +26,37 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
 
     private Dictionary<long, int> _corruptionWaitsByUndo = [];
 
+    /// <summary>It is below the engine's limit, so that a step does not noticeably delay other work.</summary>
+    public int MaxJobsPerStep { get; init; } = 256;
+
     public Task<BulkStep> NextAsync(BulkView change) =>
-        change.StartCommand.Change.Kind == BulkKind.Undo ? ListUndoStepAsync(change) : SearchAsync(change);
+        change.StartCommand.Change.Kind == BulkKind.Undo ? ListUndoStepAsync(change)
+        : change.IsSweeping ? ListSweepStepAsync(change)
+        : SearchAsync(change);
+
+    // The records are read here, so that the step can leave out those that are corrupt, which would stop the nodes.
+    private async Task<BulkStep> ListSweepStepAsync(BulkView change)
+    {
+        var (runs, bytes, lastSeq) = (new List<long>(), 0, 0L);
+        foreach (var seqs in node.Host.Read(engine => engine.BulkOperations.ListMarked(
+                change.StartCommand.Namespace, change.StartCommand.Id, MaxJobsPerStep))
+            .Chunk(JobsPerRead).TakeWhile(_ => bytes < MaxBytesPerStep))
+        {
+            var finished = node.Host.Read(engine => Array.FindAll(seqs, seq => !engine.Runs.IsLive(seq)));
+            var outcomes = finished.Length == 0 ? [] : await node.RecordReader.ReadOutcomesAsync(finished);
+            var unread = finished.Except(outcomes.Select(static outcome => outcome.Seq)).ToHashSet();
+            foreach (var job in (await node.RecordReader.ReadJobsAsync(seqs))
+                .Where(job => job.Seq > 0 && !unread.Contains(job.Seq)))
+            {
+                runs.Add(job.Seq);
+                bytes += job.Spec.Body.Length;
+            }
+
+            lastSeq = seqs[^1];
+        }
+
+        return BulkStep.Sweep(change.Number, change.AppliedStepCount + 1, [.. runs], lastSeq);
+    }
 
     // The engine knows the jobs. Their records are read here, so that a corrupt record cannot stop the nodes.
     private async Task<BulkStep> ListUndoStepAsync(BulkView undo)
@@ -96,6 +124,11 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
             condition.MaxFailedAtMs = change.StartedAtMs;
         }
 
+        if (UndoableSearch.IsCursor(change.SearchCursor))
+        {
+            return await UndoableSearch.NextAsync(node, change, condition, MaxJobsPerStep);
+        }
+
         if (!SearchCursor.TryRead(change.SearchCursor.Span, out var cursor))
         {
             throw new FormatException($"The cursor of bulk operation '{change.StartCommand.Id}' cannot be read.");
@@ -121,7 +154,10 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
             }
         }
 
-        return new BulkStep(
-            change.Number, change.AppliedStepCount + 1, [.. runs], search.ResumeCursor?.ToBytes() ?? []);
+        var next = search.ResumeCursor?.ToBytes()
+            ?? (node.Host.Read(engine => UndoableSearch.IsNeeded(engine, change, condition))
+                ? UndoableSearch.FirstCursor
+                : []);
+        return new BulkStep(change.Number, change.AppliedStepCount + 1, [.. runs], next);
     }
 }

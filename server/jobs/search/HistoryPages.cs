@@ -16,10 +16,13 @@ internal sealed class HistoryPages(Replica node)
     /// <summary>The page that the last read could not return because it is corrupt; otherwise null.</summary>
     public (long Number, CorruptRecordException Error)? CorruptPage { get; private set; }
 
+    /// <summary>The page that the last read has not found because it is no longer retained; otherwise null.</summary>
+    public long? MissingPage { get; private set; }
+
     /// <summary>Reads a history page. Its Ends array is null if the page is no longer retained.</summary>
     public async Task<OutcomePage> ReadPageAsync(long page)
     {
-        CorruptPage = null;
+        (CorruptPage, MissingPage) = (null, null);
         if (_cachedPage.Outcomes is not null && _cachedPage.PageNumber == page)
         {
             return _cachedPage;
@@ -31,9 +34,11 @@ internal sealed class HistoryPages(Replica node)
                 : (false, [], 0));
         try
         {
-            return _cachedPage = newest
+            _cachedPage = newest
                 ? new OutcomePage(page, clockMs, outcomes)
                 : await node.RecordReader.ReadOutcomePageAsync(page);
+            MissingPage = _cachedPage.Outcomes is null ? page : null;
+            return _cachedPage;
         }
         catch (CorruptRecordException error)
         {

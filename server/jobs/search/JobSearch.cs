@@ -64,6 +64,9 @@ internal sealed class JobSearch
     /// </summary>
     public long? ScannedBackToMs { get => _finishedList is ChildList ? null : field; private set; }
 
+    /// <summary>If set, it is told of the finished jobs that the search has not found.</summary>
+    public EvictionGaps? Gaps { get; init; }
+
     /// <summary>The number of jobs scanned so far.</summary>
     public int ScannedCount { get; private set; }
 
@@ -85,6 +88,12 @@ internal sealed class JobSearch
         if (StopsAtCorruption && _node.IsStoreCorrupt)
         {
             next = await StopBeforeCorruptionAsync(list, cursor, next, found);
+        }
+
+        if (Gaps is not null && next is null && list is FinishedList or ScheduleOutcomeList
+            && _historyPages.MissingPage is { } missing)
+        {
+            await Gaps.NoteMissingPageAsync(missing);
         }
 
         if (cursor.ListIndex == 1 && CorruptionError is null)
@@ -217,6 +226,14 @@ internal sealed class JobSearch
 
         // Skip stale entries: a requeued job may have a newer outcome.
         var exist = _node.Host.Read(engine => Array.ConvertAll(outcomes, end => engine.History.IsRetained(in end)));
+        if (Gaps is not null && _finishedList is FinishedList or ScheduleOutcomeList)
+        {
+            foreach (var missing in listed.Where((_, i) => !exist[i]))
+            {
+                await Gaps.NoteMissingOutcomeAsync(missing.OutcomeNumber);
+            }
+        }
+
         int[] visibleIndexes = [.. Enumerable.Range(0, outcomes.Length).Where(
             i => exist[i] && !outcomes[i].IsDeleted
                 && (listed[i].OutcomeNumber == 0 || outcomes[i].ClusterOutcomeSeq == listed[i].OutcomeNumber))];

@@ -47,7 +47,8 @@ internal sealed class JobSearchRunner(Replica node)
     public async Task<ListJobsResponse> ListJobsAsync(
         JobCondition condition, SearchCursor cursor, int pageSize, JobMapper mapper)
     {
-        var search = new JobSearch(node, condition, cursor) { StopsAtCorruption = true };
+        var gaps = new EvictionGaps(node, condition);
+        var search = new JobSearch(node, condition, cursor) { StopsAtCorruption = true, Gaps = gaps };
         var page = new ListJobsResponse();
         var startedAt = node.Time.GetTimestamp();
         var bytes = 0;
@@ -75,6 +76,9 @@ internal sealed class JobSearchRunner(Replica node)
         page.NextPageToken = search.ResumeCursor?.ToPageToken() ?? "";
         page.CompleteSince = search is { ResumeCursor: not null, ScannedBackToMs: { } reachedMs }
             ? Times.ToTimestamp(mapper.EpochUnixMs, reachedMs)
+            : null;
+        page.EvictedUntil = gaps.EvictedUntilMs is { } evictedMs && evictedMs >= condition.SinceMs
+            ? Times.ToTimestamp(mapper.EpochUnixMs, evictedMs)
             : null;
         return page;
 

@@ -34,7 +34,7 @@ internal sealed partial class ScheduleEndpoint
 
             if (code == ResultCode.Done && !request.ValidateOnly)
             {
-                ThrowIf(node.NewWorkRejection);
+                ThrowIf(node.GetNewWorkRejection(ns));
                 code = (await node.ProposeAsync(Caller.FromContext(context), put)).Result.Code;
             }
 

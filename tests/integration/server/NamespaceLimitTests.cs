@@ -28,6 +28,25 @@ public sealed class NamespaceLimitTests(OneNode shared)
         Assert.Equal("queues", Rejection.Of((await SubmitAsync("third", "two")).Error).Facts["limit"]);
     }
 
+    [Fact]
+    public async Task A_submission_that_a_quota_rejects_is_not_written_to_the_log()
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var api = cluster[0].Api;
+        await api.PutAsync(new PutNamespaceRequest { Name = "default", Limits = new() { Jobs = 1 } });
+        var job = new JobSpec { Type = "t", Delay = new() { Seconds = 3_600 } };
+        var before = (await api.SubmitAsync(job)).Revision;
+
+        for (var i = 0; i < 50; i++)
+        {
+            var response = await api.SubmitManyAsync(Enumerable.Repeat(job, 3));
+            Assert.All(response.Results, static each => Assert.Equal("QUOTA_EXCEEDED", each.Error.Reason));
+        }
+
+        // The leader also writes entries of its own, such as for alerts.
+        Assert.InRange((await api.ListAsync(new ListJobsRequest())).Revision - before, 0, 25);
+    }
+
     private Task PutAsync(NamespaceLimits limits) =>
         _node.Api.PutAsync(new PutNamespaceRequest { Name = "small", Limits = limits });
 

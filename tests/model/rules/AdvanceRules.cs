@@ -50,6 +50,12 @@ internal sealed class AdvanceRules(
         EndOverdueLeases(reached, isDone, effects, facts.FindState);
         _keySettings.EndPauses(reached, isDone, facts.FindPauses);
         bulk.Expire();
+        foreach (var answers in state.Namespaces.Values.Select(static space => space.Answers))
+        {
+            answers.Where(each => each.Value.ExpiresMs <= state.SteadyMs).ToList()
+                .ForEach(each => answers.Remove(each.Key));
+        }
+
         state.Changes.Forget(state.ClockMs - state.SteppedMs);
         if (state.ClockMs - state.ZoneParts.AtMs > Limits.TimeZoneUploadTimeoutMs)
         {

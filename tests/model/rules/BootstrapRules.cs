@@ -36,7 +36,7 @@ internal sealed class BootstrapRules(ModelState state)
                 state.IsBootstrapped = true;
                 state.FeatureLevel = genesis.Level;
                 state.HashKey = genesis.HashKey;
-                state.Namespaces[DefaultNamespace] = new ModelNamespace(DefaultNamespace) { CreateQueues = true };
+                state.Namespaces[DefaultNamespace] = new(DefaultNamespace, state) { CreateQueues = true };
                 break;
             case NewTerm:
                 Expect.Code(result, ResultCode.Done);
@@ -79,7 +79,7 @@ internal sealed class BootstrapRules(ModelState state)
         }
 
         Expect.Code(result, ResultCode.Done);
-        state.Namespaces.TryAdd(put.Name, new ModelNamespace(put.Name) { CreateQueues = true });
+        state.Namespaces.TryAdd(put.Name, new ModelNamespace(put.Name, state) { CreateQueues = true });
         var space = state.Namespaces[put.Name];
         space.CreateQueues = put.CreateQueues ?? space.CreateQueues;
         space.SetLimits(put.Limits, state.SteadyMs);
@@ -232,6 +232,7 @@ internal sealed class BootstrapRules(ModelState state)
         if (isEmpty)
         {
             space.Delete(queue, state.SteadyMs);
+            queue.SetLimits(state.FeatureLevel >= 3 ? queue.Limits : default);
         }
     }
 

@@ -4,7 +4,7 @@ namespace Sched.Tests.Model;
 
 /// <summary>
 /// Rules for bulk operations: each step acts like the single-job commands, but skips runs that were submitted or failed
-/// after the operation started.
+/// after the operation started. From level 3, a removal or move changes no run until it has marked them all.
 /// </summary>
 internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRules cancels, UndoRules undo)
 {
@@ -55,6 +55,10 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         .Where(static change => change.EndedMs is null)
         .Select(static change => (change.Number, change.Start, change.Steps + 1));
 
+    /// <summary>The runs that an operation has yet to sweep; null while it searches.</summary>
+    public long[]? ListUnswept(long number) =>
+        _changes.Find(change => change.Number == number) is { IsSweeping: true } bulk ? [.. MarksOf(bulk)] : null;
+
     /// <summary>Deleting a namespace removes its bulk operations.</summary>
     public void Note(Command command, Result result)
     {
@@ -77,7 +81,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
     /// <summary>Starts a bulk operation, or returns the reason for rejecting it.</summary>
     public ResultCode Start(StartBulkOperation start)
     {
-        if (!state.Namespaces.ContainsKey(start.Namespace))
+        if (!state.Namespaces.TryGetValue(start.Namespace, out var space))
         {
             return ResultCode.NamespaceNotFound;
         }
@@ -112,6 +116,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
             && (change.Start.Scope.BatchNumber != 0) == cancelsBatch);
         if (running >= (cancelsBatch ? Limits.MaxRunningBatchCancellations : Limits.MaxRunningBulkOperations))
         {
+            space.Marks.Remove(start.Id);
             return ResultCode.TooManyBulkOperations;
         }
 
@@ -162,24 +167,77 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         var cancellation = bulk.Start.Change.Kind == BulkKind.UndoableCancel
             ? undo.NoteCancelStep(bulk.Number, bulk.Start)
             : null;
-        foreach (var seq in step.Runs.AsSpan(..^deferred.Length))
+        var runs = step.Runs[..^deferred.Length].Select(seq => state.Runs.GetValueOrDefault(seq)).OfType<ModelRun>();
+        var (marks, isLast) = (MarksOf(bulk), step.Cursor.IsEmpty && deferred.Length == 0);
+        var usesMarks = state.FeatureLevel >= 3 && (IsRemoval(bulk) || bulk.Start.Change.Kind == BulkKind.Move);
+        var sweeps = bulk.IsSweeping || (isLast && marks.Count == 0);
+        if (usesMarks && !bulk.IsSweeping)
         {
-            if (state.Runs.TryGetValue(seq, out var run) && state.Exists(run) && IsMeant(bulk, run))
-            {
-                var code = cancellation is null
-                    ? Change(bulk, run, effects)
-                    : undo.Cancel(cancellation, run, bulk.Start.Change.IsForced, effects);
-                changed += code == ResultCode.Done ? 1 : 0;
-            }
+            marks.UnionWith([.. runs.Where(run => IsSelected(bulk, run)).Select(static run => run.Seq)]);
+        }
+
+        foreach (var run in runs.Where(run =>
+            usesMarks ? sweeps && marks.Remove(run.Seq) && IsStillMeant(bulk, run) : IsSelected(bulk, run)))
+        {
+            var code = cancellation is null
+                ? Change(bulk, run, effects)
+                : undo.Cancel(cancellation, run, bulk.Start.Change.IsForced, effects);
+            changed += code == ResultCode.Done ? 1 : 0;
+        }
+
+        if (bulk.IsSweeping && deferred.Length == 0 && step.Cursor.Length == sizeof(long))
+        {
+            marks.RemoveWhere(seq => seq <= BitConverter.ToInt64(step.Cursor.Span));
         }
 
         Expect.Number(result.ReturnValue, changed, "The number of changed runs");
-        if (step.Cursor.IsEmpty && deferred.Length == 0)
+        bulk.IsSweeping |= isLast;
+        if (bulk.IsSweeping && marks.Count == 0)
         {
             End(bulk);
             _changes.RemoveAll(change => change == bulk && change.Start.Scope.BatchNumber != 0);
         }
     }
+
+    private SortedSet<long> MarksOf(ModelBulk bulk)
+    {
+        var marks = state.Namespaces[bulk.Start.Namespace].Marks;
+        marks.TryAdd(bulk.Start.Id, []);
+        return marks[bulk.Start.Id];
+    }
+
+    private static bool IsRemoval(ModelBulk bulk) =>
+        bulk.Start.Change.Kind is BulkKind.Cancel or BulkKind.UndoableCancel or BulkKind.Delete;
+
+    private static bool IsUnrestrictedCancel(ModelBulk bulk) =>
+        bulk.Start is { Change.Kind: BulkKind.Cancel or BulkKind.UndoableCancel, Scope.IsFailedOnly: false };
+
+    // A removal also selects the runs that an undo could restore.
+    private bool IsSelected(ModelBulk bulk, ModelRun run) => run.Seq <= bulk.LastSeq && IsInQueue(bulk, run)
+        && ((state.FeatureLevel >= 3 && run.IsUndoable && IsRemoval(bulk) && !bulk.Start.Scope.IsFailedOnly
+                && Selects(bulk, RunState.Scheduled, RunState.Ready, RunState.Cancelled))
+            || (state.Exists(run) && Selects(bulk, run.State) && IsMeant(bulk, run) && !IsChanged(bulk, run)));
+
+    // What the removal of an earlier run has done to a marked run does not save it.
+    private bool IsStillMeant(ModelBulk bulk, ModelRun run) => !state.Exists(run)
+        ? run.IsUndoable && IsRemoval(bulk)
+        : run.State == RunState.Cancelled || (run.KeepsPayload && IsUnrestrictedCancel(bulk))
+            || (IsInQueue(bulk, run) && IsMeant(bulk, run)
+                && (run.IsWaiting ? Selects(bulk, RunState.Scheduled, RunState.Ready) : Selects(bulk, run.State)));
+
+    private static bool Selects(ModelBulk bulk, params RunState[] states) =>
+        bulk.Start.Scope.StateMask == 0 || states.Any(each => (bulk.Start.Scope.StateMask >> (int)each & 1) != 0);
+
+    private static bool IsInQueue(ModelBulk bulk, ModelRun run) =>
+        run.Queue.Namespace == bulk.Start.Namespace && !run.Queue.IsNamespaceDeleted
+        && (bulk.Start.Scope.QueueName is "" || bulk.Start.Scope.QueueName == run.Queue.Name);
+
+    private static bool IsChanged(ModelBulk bulk, ModelRun run) => bulk.Start.Change switch
+    {
+        { Kind: BulkKind.Cancel or BulkKind.UndoableCancel, IsForced: false } => run.IsCancelling,
+        { Kind: BulkKind.Move, Queue: var queue } => queue == run.Queue.Name,
+        _ => false,
+    };
 
     private void CheckUndoStep(ModelBulk bulk, ReadOnlySpan<long> seqs, ReadOnlySpan<byte> cursor, Result result)
     {
@@ -216,33 +274,21 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         if (change is { EndedMs: null })
         {
             change.EndedMs = state.ClockMs;
+            state.Namespaces[change.Start.Namespace].Marks.Remove(change.Start.Id);
         }
     }
 
     private bool IsMeant(ModelBulk bulk, ModelRun run)
     {
-        var scope = bulk.Start.Scope;
         var lastAttempt = run.History.LastOrDefault().Token;
         var lastLease = run.IsLive || lastAttempt > run.Token ? lastAttempt : run.Token;
         var hasFailed = run.HasFailed || run.State is RunState.Dead or RunState.Unknown;
         var failedMs = run.HasFailed ? run.FailedMs : run.FinishedMs;
         var hasFailedSince = hasFailed && (lastLease.Value > bulk.LastToken.Value
             || (failedMs > bulk.StartedMs && (state.FeatureLevel < 2 || state.Rewinds == 0)));
-        var isChanged = bulk.Start.Change switch
-        {
-            { Kind: BulkKind.Cancel or BulkKind.UndoableCancel, IsForced: false } => run.IsCancelling,
-            { Kind: BulkKind.Move, Queue: var queue } => queue == run.Queue.Name,
-            _ => false,
-        };
-        return run.Seq <= bulk.LastSeq
-            && run.Queue.Namespace == bulk.Start.Namespace
-            && (scope.QueueName.Length == 0 || scope.QueueName == run.Queue.Name)
-            && (scope.StateMask == 0 || (scope.StateMask >> (int)run.State & 1) != 0)
-            && (!scope.IsFailedOnly || hasFailed)
+        return (!bulk.Start.Scope.IsFailedOnly || hasFailed)
             && (run.IsLive || run.NumberInCluster is > 0 and var number && number <= bulk.LastOutcome)
-            && (!hasFailedSince
-                || (bulk.Start.Change.Kind is BulkKind.Cancel or BulkKind.UndoableCancel && !scope.IsFailedOnly))
-            && !isChanged;
+            && (!hasFailedSince || IsUnrestrictedCancel(bulk));
     }
 
     private ResultCode Change(ModelBulk bulk, ModelRun run, EffectsReader effects) => bulk.Start.Change.Kind switch
@@ -270,6 +316,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         public long LastOutcome { get; } = lastOutcome;
         public FencingToken LastToken { get; } = lastToken;
         public long Steps { get; set; }
+        public bool IsSweeping { get; set; }
         public long? EndedMs { get; set; }
     }
 }

@@ -190,7 +190,7 @@ internal sealed class ChangeRules(ModelState state)
             return capacity;
         }
 
-        if (state.Keys.HolderOf(run.Queue.Namespace, run.Spec.Spec.Unique) is not null)
+        if (state.Keys.HolderOf(run.Queue.Namespace, run.Spec.Spec.Unique) is { } holder && !MayPrecede(run, holder))
         {
             return ResultCode.UniqueConflict;
         }
@@ -206,7 +206,7 @@ internal sealed class ChangeRules(ModelState state)
         if (run.Queue.IsDeleted)
         {
             var space = state.Namespaces[run.Queue.Namespace];
-            if (space.FindOrCreate(run.Queue.Name, state) is not { } queue)
+            if (space.FindOrRecreate(run.Queue) is not { } queue)
             {
                 return space.WhyNoQueue;
             }
@@ -218,6 +218,11 @@ internal sealed class ChangeRules(ModelState state)
         Revive(run, owner, dueMs, isDelay);
         return ResultCode.Done;
     }
+
+    // A job that blocks the holder of its unique key goes before it.
+    private bool MayPrecede(ModelRun run, ModelRun holder) =>
+        state.FeatureLevel >= 3 && run.IsBlocking && (holder.Queue, holder.Key) == (run.Queue, run.Key)
+        && !run.Queue.Order.IsPassed(run) && state.Keys.JobsOf(run.Queue.Namespace, run.Spec.Spec.Unique!.Key) is [_];
 
     private void Revive(ModelRun run, ModelSchedule? owner, long dueMs, bool isDelay)
     {
@@ -253,7 +258,7 @@ internal sealed class ChangeRules(ModelState state)
             PutAt(run, dueMs, isDelay);
         }
 
-        state.Keys.Take(run);
+        state.Keys.TakeBack(run);
         state.ReportStatus(run);
         if (run.Batch is { } joined)
         {

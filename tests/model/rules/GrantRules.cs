@@ -124,7 +124,7 @@ internal sealed class GrantRules(ModelState state)
         if (_quarantines.MustWait(session, run.Queue) || _quarantines.MustPass(session, run))
         {
             throw new ModelMismatchException(
-                $"{run} was granted to session {session.Number}, which has failed too often or cannot read it.");
+                $"{run} was granted to session {session.Number}, which must leave it for now.");
         }
 
         _quarantines.PassOver(session);

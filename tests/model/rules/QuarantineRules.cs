@@ -51,7 +51,7 @@ internal sealed class QuarantineRules(ModelState state)
     /// <summary>True if the run must not be granted to this session and should be left for another one.</summary>
     public bool MustPass(ModelSession session, ModelRun run) =>
         IsRetryForAnother(session, run) || (StartsOnce(run) && MayNotRisk(session, run.Queue))
-        || (run.HasStateOrGroups && !session.ReadsSavedState);
+        || (run.HasStateOrGroups && !session.ReadsSavedState) || run.IsHeld;
 
     /// <summary>
     /// Marks the runs that the engine may have skipped when granting to this session. The model no longer knows their
@@ -62,7 +62,9 @@ internal sealed class QuarantineRules(ModelState state)
         // This runs for every lease, so it avoids the scan of all runs if none of them can be affected.
         var mayPassForFailures = state.HasFailures
             && session.Queues.Any(queue => HasAnotherSession(session, queue) || MayNotRisk(session, queue));
-        if (!mayPassForFailures && (session.ReadsSavedState || state.Waits.Holders.Count == 0))
+        var mayHold = session.Queues.Any(static queue => queue.Space.Marks.Count > 0)
+            || state.Groups.Exists(static group => group.Stage == GroupStage.Cancelling);
+        if (!mayPassForFailures && !mayHold && (session.ReadsSavedState || state.Waits.Holders.Count == 0))
         {
             return;
         }

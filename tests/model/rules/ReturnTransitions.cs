@@ -205,7 +205,7 @@ internal sealed class ReturnTransitions(ModelState state)
 
     private void EndIfReplaced(ModelRun run)
     {
-        if (state.Keys.NewerThan(run) is { } newer)
+        if (!run.IsHalfDone && state.Keys.NewerThan(run) is { } newer)
         {
             state.Finish(run, RunState.Cancelled, replacedBy: newer);
         }

@@ -73,7 +73,8 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
         : targets.Any(target => !target.IsBatch && MustWaitFor(state.Runs[target.Seq], run)) ? ResultCode.WaitCycle
         : ResultCode.Done;
 
-    private static bool MustWaitFor(ModelRun target, ModelRun run) => target == run
+    private bool MustWaitFor(ModelRun target, ModelRun run) => target == run
+        || (state.FeatureLevel >= 3 && state.Keys.WaiterFor(run) == target)
         || (target.IsLive && run.Queue.Order.AppliesTo(run) && target.Queue == run.Queue && target.Key == run.Key);
 
     private void Save(SaveState save, ModelRun run)

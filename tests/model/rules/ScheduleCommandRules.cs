@@ -442,7 +442,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     {
         foreach (var run in runs)
         {
-            var isAtWork = run.State == RunState.Leased || ModelState.BatchOpenedBy(run) is not null;
+            var isAtWork = run.HasBegun || ModelState.BatchOpenedBy(run) is not null;
             if (change == ScheduleChange.DeleteAndCancel || !isAtWork)
             {
                 _moves.Stop(run, isForced: false);

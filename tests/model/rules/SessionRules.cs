@@ -45,6 +45,9 @@ internal sealed class SessionRules(ModelState state)
         }
     }
 
+    public void Check(DrainSession drain, Result result) =>
+        Expect.Code(result, state.Sessions.ContainsKey(drain.Session) ? ResultCode.Done : ResultCode.SessionExpired);
+
     public void Check(ExpireSession expire, Result result, EffectsReader effects, in EngineFacts facts)
     {
         if (!state.Sessions.TryGetValue(expire.Session, out var session))

@@ -32,8 +32,14 @@ internal sealed partial class SubmitRules
     private bool IsHeldUpByAncestor(ModelNamespace space, NewJob spec, string queueName, ResultCode actual) =>
         state.Runs[spec.Child!.Lease.Seq].Path.Any(ancestor => IsDependencyOf(spec, ancestor)
             || KeyHoldersFor(space, spec).Contains(ancestor)
-            || (ancestor.Queue == space.Queues.GetValueOrDefault(queueName)
-                && ancestor.Key == Encoding.UTF8.GetString(spec.Spec.Key.Span) && IsFirstInLine(ancestor, actual)));
+            || (HasKeyOf(spec, ancestor, space, queueName) && IsFirstInLine(ancestor, actual))
+            || (state.FeatureLevel >= 3 && state.Keys.WaiterFor(ancestor) is { } newer
+                && (IsDependencyOf(spec, newer) || (HasKeyOf(spec, newer, space, queueName) && !newer.IsPaused
+                    && newer.Queue.Order.AppliesTo(newer) && actual == ResultCode.WaitCycle))));
+
+    private static bool HasKeyOf(NewJob spec, ModelRun run, ModelNamespace space, string queueName) =>
+        run.Queue == space.Queues.GetValueOrDefault(queueName)
+        && run.Key == Encoding.UTF8.GetString(spec.Spec.Key.Span);
 
     // The model knows which job is first in line only once that job has been leased.
     private static bool IsFirstInLine(ModelRun run, ResultCode actual)

@@ -21,6 +21,15 @@ internal sealed partial class SubmitRules
             && run.Key == System.Text.Encoding.UTF8.GetString(spec.Spec.Key.Span)
             && (run.Queue.Order.HasStarted(run) || run.Queue.Order.IsPassing(run)));
 
+    // Nor can it join an awaited batch if it must wait for the holder of its unique key, and that job waits too.
+    private bool WaitsForWaiterOfBatch(ModelNamespace space, NewJob spec, ModelBatch? batch) =>
+        batch is not null && state.FeatureLevel >= 3 && state.Waits.IsAwaited(batch.AsTarget)
+        && state.Keys.HolderOf(space.Name, spec.Spec.Unique) is { } last
+        && RejectionOf(spec.Spec.Unique!, last) is null
+        && (last.HasBegun ? last : state.Keys.AwaitedBy(last)) is
+            { Spec.Spec.Unique.Scope: UniqueScope.WhileActive } holder
+        && (holder.HasChildren || holder.Suspension is { HasEnded: false });
+
     // A dependent cannot take a unique key from a job that it may depend on, even indirectly.
     private bool TakesKeyFromDependency(ModelNamespace space, NewJob spec) => spec.Dependencies is not null
         && KeyHoldersFor(space, spec).Any(other => IsDependencyOf(spec, other) || IsAwaitedWithKey(other));
@@ -29,11 +38,11 @@ internal sealed partial class SubmitRules
     private IEnumerable<ModelRun> KeyHoldersFor(ModelNamespace space, NewJob spec) =>
         state.Keys.HolderOf(space.Name, spec.Spec.Unique) is { } last
         && RejectionOf(spec.Spec.Unique!, last) is var rejection and not ResultCode.NotYourKey
-            ? state.Keys.JobsOf(space.Name, spec.Spec.Unique!.Key).Take(last.IsWaiting && rejection is null ? 2 : 1)
+            ? state.Keys.JobsOf(space.Name, spec.Spec.Unique!.Key).Take(!last.HasBegun && rejection is null ? 2 : 1)
             : [];
 
     private bool IsAwaitedWithKey(ModelRun run) =>
-        (run.IsWaiting || run.Spec.Spec.Unique!.Scope != UniqueScope.WhilePending)
+        (!run.HasBegun || run.Spec.Spec.Unique!.Scope != UniqueScope.WhilePending)
         && (state.Waits.IsAwaited(run.AsTarget) || (run.Batch is { } batch && state.Waits.IsAwaited(batch.AsTarget)));
 
     private static bool IsDependencyOf(NewJob spec, ModelRun run) =>

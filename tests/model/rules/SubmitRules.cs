@@ -27,8 +27,12 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
             {
                 var named = state.FindBatch(submit.Namespace, Encoding.UTF8.GetString(spec.BatchName.Span));
                 var earlier = EarlierLimitOf(submit, result, limited, i);
-                CheckItem(
-                    space, spec, submit.Queues[spec.QueueIndex], named, itemResult, $"item {i}", records, earlier);
+                if (!IsAnsweredAgain(space, submit.Call, spec, itemResult, $"item {i}"))
+                {
+                    CheckItem(
+                        space, spec, submit.Queues[spec.QueueIndex], named, itemResult, $"item {i}", records, earlier);
+                }
+
                 ExpireIfTooLate(itemResult);
                 continue;
             }
@@ -62,6 +66,32 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
 
             ExpireIfTooLate(itemResult);
         }
+    }
+
+    // Checks that a job of a repeated call gets its first answer, or else records the answer if it is final.
+    private bool IsAnsweredAgain(ModelNamespace? space, long call, NewJob spec, ItemResult result, string about)
+    {
+        if (space is null || call == 0 || spec.Id.IsEmpty)
+        {
+            return false;
+        }
+
+        var key = (call, Encoding.UTF8.GetString(spec.Id.Span), spec.ContentHash);
+        var answer = new ItemResult(result.Code, result.RunSeq, result.State);
+        if (space.Answers.TryGetValue(key, out var first) && state.SteadyMs < first.ExpiresMs)
+        {
+            return first.Answer == answer
+                ? true
+                : throw new ModelMismatchException($"{about} got {answer} after {first.Answer} in the same call.");
+        }
+
+        if (spec.Child is null && result.Code is not (ResultCode.Done or ResultCode.Duplicate)
+            && !SubmitOrder.IsLimitRejection(result.Code))
+        {
+            space.Answers.TryAdd(key, (answer, state.SteadyMs + RetentionPolicy.HourMs));
+        }
+
+        return false;
     }
 
     private void ExpireIfTooLate(ItemResult item)
@@ -124,6 +154,7 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
         var dueMs = spec.DueIsDelay ? state.ClockMs + spec.DueMs : spec.DueMs;
         var code = earlier ?? (dueMs > MaxDueMs ? ResultCode.DueOutOfRange : CheckDependencies(spec, batch));
         code = code == ResultCode.Done ? RejectionOf(space, spec, queueName, batch, result.Code) : code;
+        code = code == ResultCode.Done && WaitsForWaiterOfBatch(space, spec, batch) ? ResultCode.WaitCycle : code;
         if (code != ResultCode.Done)
         {
             Expect.Answer(result, code, null, about);
@@ -200,7 +231,7 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
             spec, state, VersionOf(spec), ReplacedBy(space, spec), state.BytesFor(spec.Dependencies?.Targets ?? []));
 
     private ModelRun? ReplacedBy(ModelNamespace space, NewJob spec) =>
-        state.Keys.HolderOf(space.Name, spec.Spec.Unique) is { IsWaiting: true } last
+        state.Keys.HolderOf(space.Name, spec.Spec.Unique) is { HasBegun: false } last
         && RejectionOf(spec.Spec.Unique!, last) is null
             ? last
             : null;
@@ -251,14 +282,13 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
     // Returns the rejection code for a unique key conflict; null if the new job is accepted.
     private static ResultCode? RejectionOf(UniqueRule rule, ModelRun last) => rule.OnConflict switch
     {
-        _ when last.State == RunState.Leased
-            && (last.IsCancelling || last.Spec.Spec.Unique!.Scope == UniqueScope.WhilePending) => null,
+        _ when last.HasBegun && (last.IsCancelling || last.Spec.Spec.Unique!.Scope == UniqueScope.WhilePending) => null,
         UniqueConflict.Reject when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.UniqueConflict,
         UniqueConflict.ReturnExisting when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.ReturnedExisting,
         _ when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.NotYourKey,
         UniqueConflict.ReturnExisting => ResultCode.ReturnedExisting,
         UniqueConflict.Latest => null,
-        UniqueConflict.Replace when last.IsWaiting => null,
+        UniqueConflict.Replace when !last.HasBegun => null,
         _ => ResultCode.UniqueConflict,
     };
 
@@ -290,7 +320,7 @@ internal sealed partial class SubmitRules(ModelState state, AdmissionRules admis
             Batch = batch,
         };
         batch?.Members.Add(run);
-        if (last is { IsWaiting: true })
+        if (last is { HasBegun: false })
         {
             state.Finish(last, RunState.Cancelled, replacedBy: run);
         }

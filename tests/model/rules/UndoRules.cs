@@ -57,7 +57,8 @@ internal sealed class UndoRules(ModelState state, CancelRules cancels)
 
     public ResultCode Cancel(ModelCancellation cancellation, ModelRun run, bool isForced, EffectsReader effects)
     {
-        var reason = !run.IsLive ? UndoSkipReason.WasLeased
+        var reason = run.State == RunState.Cancelled && state.FeatureLevel >= 3 ? UndoSkipReason.CancelledAgain
+            : !run.IsLive ? UndoSkipReason.WasLeased
             : run.Schedule is not null ? UndoSkipReason.ScheduleRun
             : run.Group is not null || run.HasChildren ? UndoSkipReason.InFamily
             : run.Batch is not null ? UndoSkipReason.InBatch
@@ -136,7 +137,7 @@ internal sealed class UndoRules(ModelState state, CancelRules cancels)
     {
         var space = state.Namespaces[run.Queue.Namespace];
         if (space.UsageOf(state).Jobs >= space.Limits.Jobs
-            || (run.Queue.IsDeleted ? space.FindOrCreate(run.Queue.Name, state) : run.Queue) is not { } queue)
+            || (run.Queue.IsDeleted ? space.FindOrRecreate(run.Queue) : run.Queue) is not { } queue)
         {
             return false;
         }

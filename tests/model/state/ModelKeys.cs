@@ -69,6 +69,22 @@ internal sealed class ModelKeys
         _lastHolders[(run.Queue.Namespace, Text(rule))] = run;
     }
 
+    /// <summary>Gives a requeued job its key, or the place before the job that holds it.</summary>
+    public void TakeBack(ModelRun run)
+    {
+        if (TakersOf(run) is [.., { IsLive: true }] takers)
+        {
+            takers.Insert(takers.Count - 1, run);
+        }
+        else
+        {
+            Take(run);
+        }
+    }
+
+    /// <summary>The newer job with the same key that must wait for this one; null if there is none.</summary>
+    public ModelRun? WaiterFor(ModelRun run) => IsAlone(run) && NewerThan(run) is { IsLive: true } newer ? newer : null;
+
     /// <summary>Records that a job finished. Returns the job that it was blocking; null if there is none.</summary>
     public ModelRun? End(ModelRun run)
     {

@@ -4,11 +4,12 @@ using Sched.Engine;
 namespace Sched.Tests.Model;
 
 /// <summary>A namespace, its queues by name, and its jobs by ID.</summary>
-internal sealed class ModelNamespace(string name)
+internal sealed class ModelNamespace(string name, ModelState cluster)
 {
     private readonly List<ModelQueue> _deleted = [];
 
     public string Name { get; } = name;
+    public int FeatureLevel => cluster.FeatureLevel;
     public bool CreateQueues { get; set; }
     public bool IsDeleted { get; set; }
     public Dictionary<string, ModelQueue> Queues { get; } = [];
@@ -22,6 +23,12 @@ internal sealed class ModelNamespace(string name)
     public ModelWork Work { get; } = new();
     public ModelVersions Versions { get; } = new();
     public ModelPrecedence Precedence { get; } = new();
+
+    /// <summary>The final answers to the jobs of numbered calls that were not created.</summary>
+    public Dictionary<(long Call, string Id, ulong Hash), (ItemResult Answer, long ExpiresMs)> Answers { get; } = [];
+
+    /// <summary>The sequence numbers that each running bulk operation has marked, by its ID.</summary>
+    public Dictionary<string, SortedSet<long>> Marks { get; } = [];
 
     public NamespaceLimits Limits { get; private set; } = new(
         Queues: 10_000, Schedules: 100_000, Jobs: 1_000_000_000, PayloadBytes: 1L << 46, SubmitsPerSecond: 0,
@@ -53,6 +60,24 @@ internal sealed class ModelNamespace(string name)
         }
 
         return Queues.GetValueOrDefault(queue);
+    }
+
+    /// <summary>The queue for a job that comes back to a deleted queue. A new one gets the old settings.</summary>
+    public ModelQueue? FindOrRecreate(ModelQueue deleted)
+    {
+        var isNew = !Queues.ContainsKey(deleted.Name);
+        var queue = FindOrCreate(deleted.Name, cluster);
+        if (queue is not null && isNew && FeatureLevel >= 3)
+        {
+            (queue.Defaults, queue.History) = (deleted.Defaults, deleted.History);
+            (queue.AgingMs, queue.MaxHandlerPauseMs) = (deleted.AgingMs, deleted.MaxHandlerPauseMs);
+            queue.SetOrdering(deleted.Order.Ordering);
+            queue.SetLimits(deleted.Limits);
+            queue.Rate = new ModelRate(deleted.Limits.WholeQueue.Rate, cluster.SteadyMs);
+            deleted.Declared.ToList().ForEach(each => queue.Declared.Add(each.Key, each.Value));
+        }
+
+        return queue;
     }
 
     /// <summary>Deletes a queue. The object is kept because its runs still reference it.</summary>

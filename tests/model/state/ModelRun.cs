@@ -222,6 +222,17 @@ internal sealed class ModelRun
     public bool HasSavedInLease => Saved?.LastSave?.Lease.Token == Token;
     public bool HasStateOrGroups => HasSavedState || Saved?.Groups.Count > 0;
 
+    /// <summary>Whether the run is protected from replacement, and from the deletion of its schedule.</summary>
+    public bool HasBegun => State == RunState.Leased || (IsLive && IsHalfDone);
+
+    public bool IsHalfDone => HasStateOrGroups && Queue.Space.FeatureLevel >= 3;
+
+    /// <summary>Whether no session may lease the run, because it is about to be removed.</summary>
+    public bool IsHeld => Queue.Space.Marks.Values.Any(marks => marks.Contains(Seq))
+        || (Queue.Space.FeatureLevel >= 3 && IsGivenUp);
+
+    private bool IsGivenUp => Group?.Stage == GroupStage.Cancelling || Parent is { IsGivenUp: true };
+
     /// <summary>Null unless the run is a child, and its group still belongs to its parent.</summary>
     public ModelRun? Parent => Group is { IsAttached: true } ? Group.Parent : null;
 
@@ -247,6 +258,15 @@ internal sealed class ModelRun
         {
             var asked = Spec.Spec.Policy ?? RunPolicy.Unset;
             var retries = asked.MaxAttempts == 0 ? Queue.Defaults : asked;
+            if (Queue.Space.FeatureLevel >= 3)
+            {
+                retries = (asked is { BackoffMs: 0, Delays.IsEmpty: true } ? Queue.Defaults : asked) with
+                {
+                    MaxAttempts = retries.MaxAttempts,
+                    MaxAgeMs = asked.MaxAgeMs == 0 ? Queue.Defaults.MaxAgeMs : asked.MaxAgeMs,
+                };
+            }
+
             var runTimeoutMs = asked.RunTimeoutMs == 0 ? Queue.Defaults.RunTimeoutMs : asked.RunTimeoutMs;
             return retries with { RunTimeoutMs = runTimeoutMs, Delivery = asked.Delivery };
         }

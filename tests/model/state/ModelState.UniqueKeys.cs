@@ -3,9 +3,12 @@ namespace Sched.Tests.Model;
 /// <summary>Runs that wait for their dependencies, or for an older run with the same unique key.</summary>
 internal sealed partial class ModelState
 {
-    // A run with an ordered key waits for an older run in its line instead.
     private bool MustHoldBack(ModelRun run) =>
-        run.IsWaitingForDependencies || (Keys.AwaitedBy(run) is not null && !run.Queue.Order.AppliesTo(run));
+        run.IsWaitingForDependencies || (Keys.AwaitedBy(run) is { } older && !WaitsInLine(run, older));
+
+    // A run with an ordered key waits in its line, unless it could hold up the children of the older run there.
+    private static bool WaitsInLine(ModelRun run, ModelRun older) => run.Queue.Order.AppliesTo(run)
+        && (!older.IsHalfDone || (older.Key == run.Key && run.Queue.Order.HasStarted(older)));
 
     // Like the engine, the model blocks a due run by setting a due time beyond the maximum.
     private void HoldBack(ModelRun run)

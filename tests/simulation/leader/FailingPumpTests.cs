@@ -27,7 +27,10 @@ public sealed class FailingPumpTests : IDisposable
         var log = new FakeLog(_time, _host, new Random(1), new Transcript(_time)) { HasFaults = false };
         _lanes = new ProposalLanes(
             log, new BackgroundTasks(_scheduler, _time, _errors.Add), new LeaderClock(_time), options,
-            NullLogger.Instance);
+            NullLogger.Instance)
+        {
+            RecentWrites = new RecentWrites(_time),
+        };
         _lanes.SetCommandSources(new PoisonedSource());
         _host.EntryApplied += applied => _lanes.CompleteEntry((PendingEntry)applied.ProposerContext!, applied);
         log.Elect();

@@ -35,6 +35,40 @@ public sealed class FullDiskTests : IDisposable
         Assert.True(schedule.CountsByOutcome[(int)ScheduleOutcome.SkippedMisfire] > 0);
     }
 
+    [Theory]
+    [InlineData(JobEngine.DefaultNamespace, MaxArmed)]
+    [InlineData("other", 10)]
+    public void A_namespace_that_fills_the_disk_stops_only_its_own_schedules(string filling, long occurrences)
+    {
+        _leader.Run(() => _leader.PutSchedulesAsync("q", 1));
+        _leader.Rest(TimeSpan.FromSeconds(1));
+
+        _leader.FillingNamespaces = [filling];
+        _leader.Rest(10 * Period);
+        Assert.Equal(occurrences, OccurrencesOf(_leader));
+
+        _leader.FillingNamespaces = [];
+        _leader.Rest(TimeSpan.FromSeconds(5));
+        Assert.Equal(10, OccurrencesOf(_leader));
+    }
+
+    [Fact]
+    public void A_schedule_is_planned_for_a_pause_while_the_disk_is_full()
+    {
+        _leader.Run(() => _leader.PutSchedulesAsync("q", 2));
+        _leader.Rest(TimeSpan.FromSeconds(1));
+        _leader.IsFull = true;
+        _leader.Rest(10 * Period);
+
+        _leader.Run(() =>
+        {
+            _leader.Runtime.PlanForPause(_leader.Schedules()[0].Seq);
+            return _leader.Runtime.WhenNextBlockPlannedAsync();
+        });
+
+        Assert.Equal([true, false], _leader.Schedules().Select(static each => each.CountsByOutcome.Sum() > MaxArmed));
+    }
+
     [Fact]
     public void Leadership_can_be_lost_while_a_disk_is_full()
     {

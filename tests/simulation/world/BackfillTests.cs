@@ -46,8 +46,8 @@ public sealed class BackfillTests
         var (_, now) = await PutAsync(script, "d", "24h");
 
         var delete = ApiOf(script).DeleteSchedulesAsync(new() { Names = { "d" } }).ResponseAsync;
-        var error = await Record.ExceptionAsync(
-            () => ApiOf(script).BackfillScheduleAsync(NewBackfill("d", "a", now.AddDays(-7), now)).ResponseAsync);
+        var backfill = ApiOf(script).BackfillScheduleAsync(NewBackfill("d", "a", now.AddDays(-7), now));
+        var error = await Record.ExceptionAsync(() => backfill.ResponseAsync);
         await delete;
 
         Assert.True(error is null or SchedException { Reason: ErrorReasons.ScheduleNotFound });
@@ -62,8 +62,9 @@ public sealed class BackfillTests
             var ran = StartWorker(script);
             var request = NewBackfill("d", "a", now.AddSeconds(-30), now.AddSeconds(50));
 
-            var error = await Assert.ThrowsAnyAsync<SchedException>(() => ApiOf(script)
-                .BackfillScheduleAsync(NewBackfill("d", "b", now.AddSeconds(-30), now.AddSeconds(70))).ResponseAsync);
+            var tooFar = NewBackfill("d", "b", now.AddSeconds(-30), now.AddSeconds(70));
+            var rejected = ApiOf(script).BackfillScheduleAsync(tooFar);
+            var error = await Assert.ThrowsAnyAsync<SchedException>(() => rejected.ResponseAsync);
             for (var attempt = 0; attempt < 8; attempt++)
             {
                 Assert.Equal("d/backfill-a", (await ApiOf(script).BackfillScheduleAsync(request)).Name);

@@ -233,7 +233,7 @@ public sealed class BlockSubmitTests
     {
         var requests = Array.ConvertAll(
             jobs, static job => JobRequest.Of(job) with { Id = Guid.TryParse(job.Id, out _) ? null : job.Id });
-        return [.. (await client.SubmitManyAsync(requests)).Select(Answer.Of)];
+        return [.. (await client.TrySubmitManyAsync(requests)).Select(Answer.Of)];
     }
 
     private static V1.JobService.JobServiceClient JobService(SchedClient client) => new(client.Invoker);

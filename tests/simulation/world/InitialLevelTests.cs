@@ -11,7 +11,7 @@ public sealed class InitialLevelTests
     [Fact]
     public void A_dependent_is_rejected_without_the_jobs_that_share_its_request() => Play(async script =>
     {
-        var results = await script.Client.SubmitManyAsync(
+        var results = await script.Client.TrySubmitManyAsync(
             [Plain with { Id = "a" }, Plain with { After = WaitTargets.ForJobs("a") }, Plain]);
 
         Assert.Equal([null, ErrorReasons.FeatureNotEnabled, null], results.Select(static each => each.Error?.Reason));

@@ -27,8 +27,8 @@ public sealed class JobFilterTests
         ];
         JobRequest[] ready = [Job, Job with { Key = "k" }, Job with { Priority = 0 }, Job with { Queue = "other" }];
         var (wanted, others) = state == JobState.Ready ? (ready, scheduled) : (scheduled, ready);
-        await client.SubmitManyAsync([.. Enumerable.Repeat(others[0], 1_200)]);
-        await client.SubmitManyAsync([.. wanted.Select(static (job, i) => job with { Id = $"wanted-{i}" })]);
+        await client.TrySubmitManyAsync([.. Enumerable.Repeat(others[0], 1_200)]);
+        await client.TrySubmitManyAsync([.. wanted.Select(static (job, i) => job with { Id = $"wanted-{i}" })]);
 
         var page = await client.ListPageAsync(new JobFilter { States = [state] });
 
@@ -43,7 +43,7 @@ public sealed class JobFilterTests
         var (client, later) = (script.Client, Job with { Delay = TimeSpan.FromHours(1) });
         await client.SubmitAsync(later with { Id = "moved" });
         await client.RescheduleAsync("moved", TimeSpan.FromHours(2));
-        await client.SubmitManyAsync([.. Enumerable.Repeat(later, 4_200)]);
+        await client.TrySubmitManyAsync([.. Enumerable.Repeat(later, 4_200)]);
 
         Assert.Equal(4_201, (await client.CountAsync(new() { States = [JobState.Scheduled], Type = "t" })).Total);
     });
@@ -61,7 +61,7 @@ public sealed class JobFilterTests
             "exhausted" => JobResult.Retry("no"),
             _ => await never.Task,
         }).RunAsync(CancellationToken.None);
-        await client.SubmitManyAsync(
+        await client.TrySubmitManyAsync(
         [
             Job with { Id = "scheduled", Delay = TimeSpan.FromHours(1) },
             Job with { Id = "retrying", Retry = new() { Delays = [TimeSpan.FromHours(1)] } },
@@ -93,7 +93,7 @@ public sealed class JobFilterTests
         await client.Batches.OpenAsync("import");
         await client.Batches.OpenAsync("empty");
         await client.SubmitAsync(Job with { Id = "a", Key = "acme", Batch = "import" });
-        await client.SubmitManyAsync([Job with { Key = "zeta" }, Job]);
+        await client.TrySubmitManyAsync([Job with { Key = "zeta" }, Job]);
         await script.WaitAsync(TimeSpan.FromSeconds(5));
 
         var group = Assert.Single((await client.CountErrorsAsync(new() { Failed = true })).Errors);
@@ -108,7 +108,7 @@ public sealed class JobFilterTests
         var client = script.Client;
         await FailAndDeleteQueueAsync(script, [Job with { Id = "first" }]);
         await FailAndDeleteQueueAsync(script, [Job with { Id = "second" }]);
-        await client.SubmitManyAsync([Job with { Id = "ready" }, Job with { Id = "elsewhere", Queue = "other" }]);
+        await client.TrySubmitManyAsync([Job with { Id = "ready" }, Job with { Id = "elsewhere", Queue = "other" }]);
 
         await FindsAsync(script, new() { Queue = "default" }, "ready", "second", "first");
         await FindsAsync(script, new() { Queue = "default", Failed = true }, "second", "first");
@@ -138,7 +138,7 @@ public sealed class JobFilterTests
         using var stop = new CancellationTokenSource();
         var working = new JobWorker(script.WorkerOptions, static (_, _) => ValueTask.FromResult(JobResult.Fail("no")))
             .RunAsync(stop.Token);
-        await script.Client.SubmitManyAsync(jobs);
+        await script.Client.TrySubmitManyAsync(jobs);
         await script.WaitAsync(TimeSpan.FromSeconds(20));
         stop.Cancel();
         await working;

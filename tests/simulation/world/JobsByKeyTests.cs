@@ -92,7 +92,7 @@ public sealed class JobsByKeyTests
         var past = script.Time.GetUtcNow() - TimeSpan.FromSeconds(1);
         var jobs = Enumerable.Range(0, 64).Select(i => new JobRequest { Type = "t", Due = past.AddHours(i) });
 
-        var results = await script.Client.SubmitManyAsync([.. jobs]);
+        var results = await script.Client.TrySubmitManyAsync([.. jobs]);
 
         Assert.Equal(
             [JobState.Ready, .. Enumerable.Repeat(JobState.Scheduled, 63)],

@@ -169,7 +169,7 @@ public sealed class KeyBacklogTests
         QueuesOf(script).GetKeyBacklogAsync(request).ResponseAsync;
 
     private static async Task SubmitAsync(ScriptContext script, string queue, params string[] keys) => Assert.All(
-        await script.Client.SubmitManyAsync(
+        await script.Client.TrySubmitManyAsync(
             [.. keys.Select(key => new JobRequest { Type = "t", Queue = queue, Key = key })]),
         static result => Assert.Null(result.Error));
 }

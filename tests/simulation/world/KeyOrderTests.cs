@@ -53,7 +53,7 @@ public sealed class KeyOrderTests
             const int Keys = 6;
             const int Jobs = 120;
             await PutAsync(script.Client, QueueOrdering.Block);
-            await script.Client.SubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(
+            await script.Client.TrySubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(
                 static i => new JobRequest { Id = $"{i:D3}", Type = "t", Key = $"{i % Keys}", Priority = i % 7 })]);
             var (steps, running, maxRunning) = (new List<int>(), 0, 0);
             var options = script.WorkerOptions with { Slots = 2, Prefetch = 50 };
@@ -314,7 +314,7 @@ public sealed class KeyOrderTests
         client.Admin.PutQueueAsync("default", new QueuePolicy { Ordering = ordering });
 
     private static async Task SubmitAsync(SchedClient client) => Assert.All(
-        await client.SubmitManyAsync(
+        await client.TrySubmitManyAsync(
             [.. "abc".Select(static id => new JobRequest { Id = $"{id}", Type = "t", Key = "acme" })]),
         static result => Assert.Null(result.Error));
 

@@ -10,7 +10,7 @@ public sealed class KeyWeightTests
     public void Keys_share_a_busy_worker_in_proportion_to_their_weights() => Simulator.World.Play(async script =>
     {
         const int JobsPerKey = 400;
-        await script.Client.SubmitManyAsync([.. Enumerable.Range(0, 2 * JobsPerKey).Select(
+        await script.Client.TrySubmitManyAsync([.. Enumerable.Range(0, 2 * JobsPerKey).Select(
             static i => new JobRequest { Type = "t", Queue = "default", Key = i % 2 == 0 ? "free" : "paid" })]);
         await script.Client.Keys.SetOverrideAsync("default", "paid", new KeyLimits { Weight = 4 });
         var starts = new List<string>();

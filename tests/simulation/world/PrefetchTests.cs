@@ -194,7 +194,7 @@ public sealed class PrefetchTests
     }
 
     private static async Task SubmitAsync(ScriptContext script, int count, JobRequest job) => Assert.All(
-        await script.Client.SubmitManyAsync([.. Enumerable.Repeat(job, count)]),
+        await script.Client.TrySubmitManyAsync([.. Enumerable.Repeat(job, count)]),
         static result => Assert.Null(result.Error));
 
     private static async Task<QueueInfo> QueueAsync(ScriptContext script) =>

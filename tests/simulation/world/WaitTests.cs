@@ -240,7 +240,7 @@ public sealed class WaitTests
     {
         var (client, hour) = (script.Client, TimeSpan.FromHours(1));
         await client.Admin.PutQueueAsync("default", new QueuePolicy { SucceededRetention = hour });
-        await client.SubmitManyAsync(
+        await client.TrySubmitManyAsync(
             [Job, Job with { Id = "control" }, Job with { Id = "b", After = new() { Jobs = ["a"] } }]);
         using var stop = new CancellationTokenSource();
         var worker = new JobWorker(

@@ -170,7 +170,7 @@ internal sealed partial class ClientActor
 
         var calls = Array.ConvertAll(requests, request => Ask(request));
         SchedException? again = null;
-        foreach (var ((request, call), result) in requests.Zip(calls).Zip(await _client.SubmitManyAsync(requests)))
+        foreach (var ((request, call), result) in requests.Zip(calls).Zip(await _client.TrySubmitManyAsync(requests)))
         {
             if (result.Job is { } job)
             {

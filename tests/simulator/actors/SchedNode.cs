@@ -319,7 +319,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
             AcksBetweenDelayTrials = 4,
             DiskStatus = new UnlimitedDisk(_diskState),
             MemberClocks = new MemberClocks(_replica, _peers, _reports),
-            BulkStepSource = new BulkSearch(_replica),
+            BulkStepSource = new BulkSearch(_replica) { MaxJobsPerStep = _world.Options.Seed % 3 == 0 ? 256 : 2 },
             Bootstrap = _world.Options.StartsAtInitialLevel ? new InitialLevelBootstrap() : null,
         },
         _world.Loggers(Process.Name).CreateLogger("shell"));

@@ -222,7 +222,7 @@ public sealed class CommandTests
         var job = Assert.Single(_submitted);
         Assert.Equal(
             (Delivery.AtMostOnce, 3_600, 120), (job.Delivery, job.StartDeadline.Seconds, job.RunTimeout.Seconds));
-        Assert.Equal((12, 2, 86_400), (job.Retry.MaxAttempts, job.Retry.Delays.Count, job.Retry.MaxAge.Seconds));
+        Assert.Equal((0, 2, 86_400), (job.Retry.MaxAttempts, job.Retry.Delays.Count, job.Retry.MaxAge.Seconds));
         Assert.Equal(("ship", "tell", "q"), (job.OnSuccess.Type, job.OnDead.Type, job.OnDead.Queue));
         Assert.Equal(
             ("order-17", UniqueScope.WhileActive, UniqueConflict.ReturnExisting),

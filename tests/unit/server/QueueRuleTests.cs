@@ -69,8 +69,11 @@ public sealed class QueueRuleTests
         var job = RunPolicy.Unset with { RunTimeoutMs = PolicyMapper.ToRunTimeoutMs(noLimit) };
 
         Assert.Null(PolicyValidator.ValidateRunTimeout("run_timeout", noLimit));
-        Assert.Equal(Days(1), PolicyMapper.ToRunTimeoutDuration(RunPolicy.Unset.WithQueueDefaults(queue).RunTimeoutMs));
-        Assert.Equal(noLimit, PolicyMapper.ToRunTimeoutDuration(job.WithQueueDefaults(queue).RunTimeoutMs));
+        Assert.Equal(Days(1), TimeoutOf(RunPolicy.Unset));
+        Assert.Equal(noLimit, TimeoutOf(job));
+
+        Duration? TimeoutOf(RunPolicy policy) =>
+            PolicyMapper.ToRunTimeoutDuration(policy.WithQueueDefaults(queue, Rules.Rc3).RunTimeoutMs);
     }
 
     private static Duration Days(int days) => Duration.FromTimeSpan(TimeSpan.FromDays(days));

@@ -191,7 +191,7 @@ public static partial class JsonReader
         else if (field.IsRepeated)
         {
             // A single value is shorthand for a one-element list.
-            ThrowIfTooMany(value.ValueKind == JsonValueKind.Array ? value.GetArrayLength() : 1, path);
+            ThrowIfTooMany(value.ValueKind == JsonValueKind.Array ? value.GetArrayLength() : 1, path, field);
             var list = (IList)field.Accessor.GetValue(owner);
             JsonElement[] items = value.ValueKind == JsonValueKind.Array ? [.. value.EnumerateArray()] : [value];
             for (var i = 0; i < items.Length; i++)
@@ -216,7 +216,7 @@ public static partial class JsonReader
             throw new JsonFieldException(path, $"must be an object with string values, not {Kind(value)}.");
         }
 
-        ThrowIfTooMany(value.GetPropertyCount(), path);
+        ThrowIfTooMany(value.GetPropertyCount(), path, field);
         foreach (var property in value.EnumerateObject())
         {
             var name = Name(property, path);
@@ -229,11 +229,12 @@ public static partial class JsonReader
         }
     }
 
-    private static void ThrowIfTooMany(int items, string path)
+    private static void ThrowIfTooMany(int items, string path, FieldDescriptor? field = null)
     {
         if (items > MaxItems)
         {
-            throw new JsonFieldException(path, $"has {items} items; the maximum is {MaxItems}.");
+            var max = (field is null ? null : new V1.DeclaredRanges(field).Length?.Max) ?? MaxItems;
+            throw new JsonFieldException(path, $"has {items} items; the maximum is {max}.");
         }
     }
 

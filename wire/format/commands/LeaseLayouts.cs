@@ -28,6 +28,10 @@ internal static class LeaseLayouts
         CommandLayout.FromMethods<ReleaseRuns>(12, ReleaseRunsLayout.Write, ReleaseRunsLayout.Read),
         CommandLayout.FromFields(49, new SaveState(WaitLayouts.BlankLease, 0, default, ""), SerializeSave),
         CommandLayout.FromMethods<GrantResumableLeases>(50, GrantLeasesLayout.Write, GrantLeasesLayout.ReadResumable),
+        CommandLayout.FromFields(61, new DrainSession(0), static (ref fields, drain) => drain with
+        {
+            Session = fields.SerializeFixed(drain.Session),
+        }),
     ];
 
     private static SaveState SerializeSave(ref LayoutFields fields, SaveState save) => save with

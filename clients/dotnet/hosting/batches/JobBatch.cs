@@ -119,11 +119,6 @@ public sealed class JobBatch
         foreach (var some in jobs.Chunk(Together))
         {
             var results = await _client.SubmitManyAsync(some, token);
-            if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } error)
-            {
-                throw error;
-            }
-
             var known = results.Count(static result => result.Job is { IsDuplicate: true } or { IsExisting: true });
             (added, duplicates) = (added + some.Length - known, duplicates + known);
         }

@@ -24,7 +24,7 @@ internal sealed class JobClient(
         JobRequest[] jobs = [.. messages.Select(each => factory.For(typeof(T), each, options(each)))];
         await WaitForNodeAsync(cancellationToken);
         var results = await client.SubmitManyAsync(jobs, cancellationToken);
-        return [.. results.Select(result => new JobHandle(client, result.Job ?? throw result.Error!))];
+        return [.. results.Select(result => new JobHandle(client, result.Job!))];
     }
 
     public async Task<JobHandle> SetByUniqueKeyAsync<T>(

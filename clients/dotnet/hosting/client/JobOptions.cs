@@ -174,9 +174,8 @@ public sealed record JobOptions
 
         // Delays and backoff exclude each other, so setting one discards the other if it is inherited.
         var retry = inherited ?? new RetryPolicy();
-        return new RetryPolicy
+        return (MaxAttempts is { } attempts ? retry with { MaxAttempts = attempts } : retry) with
         {
-            MaxAttempts = MaxAttempts ?? retry.MaxAttempts,
             Delays = RetryDelays ?? (setsBackoff ? [] : retry.Delays),
             Backoff = RetryBackoff ?? (setsDelays ? null : retry.Backoff),
             BackoffMax = RetryBackoffMax ?? (setsDelays ? null : retry.BackoffMax),

@@ -97,12 +97,13 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     public TimeSpan? MaxHandlerPause => Proto.MaxHandlerPause?.ToTimeSpan();
 
     /// <summary>
-    /// The queue's policy, which you can modify and pass to PutQueueAsync. It omits <see cref="DeclaredLimits"/>, so
-    /// that they stay the application's. It sets no ordering if the queue has none, so that a put keeps an ordering
-    /// that is declared meanwhile.
+    /// The queue's policy, which you can modify and pass to PutQueueAsync. A property that you set to null is reset. It
+    /// omits <see cref="DeclaredLimits"/>, so that they stay the application's. It sets no ordering if the queue has
+    /// none, so that a put keeps an ordering that is declared meanwhile.
     /// </summary>
     public QueuePolicy Policy => new()
     {
+        ResetOmitted = true,
         Retry = Retry,
         RunTimeout = RunTimeout,
         Limits = OperatorLimits,

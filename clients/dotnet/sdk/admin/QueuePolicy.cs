@@ -1,12 +1,12 @@
 namespace Sched.Sdk;
 
 /// <summary>
-/// A queue's policy. <see cref="SchedAdmin.PutQueueAsync"/> replaces the whole policy: unset properties are reset to
-/// their defaults, except for <see cref="Ordering"/>.
+/// A queue's policy. <see cref="SchedAdmin.PutQueueAsync"/> changes only the properties that are set, also within
+/// <see cref="Retry"/> and <see cref="Limits"/>, unless <see cref="ResetOmitted"/> is true.
 /// </summary>
 public sealed record QueuePolicy
 {
-    /// <summary>The retry policy for jobs that set none. Default: the defaults of <see cref="RetryPolicy"/>.</summary>
+    /// <summary>The retry settings that jobs omit. Default: the defaults of <see cref="RetryPolicy"/>.</summary>
     public RetryPolicy? Retry { get; init; }
 
     /// <summary>The run timeout for jobs that set none, 1 s to 7 days. Default: no timeout.</summary>
@@ -19,7 +19,13 @@ public sealed record QueuePolicy
     public QueueLimits? Limits { get; init; }
 
     /// <summary>
-    /// Whether to remove the limits that an application has declared. Any application may then declare limits again.
+    /// Whether the properties that are not set return to their defaults, except for <see cref="Ordering"/>.
+    /// </summary>
+    public bool ResetOmitted { get; init; }
+
+    /// <summary>
+    /// Like <see cref="ResetOmitted"/>, but also removes the limits that an application has declared. Any application
+    /// may then declare limits again.
     /// </summary>
     public bool ResetDeclaredLimits { get; init; }
 

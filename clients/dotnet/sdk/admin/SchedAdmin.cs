@@ -48,12 +48,9 @@ public sealed class SchedAdmin
         return queues;
     }
 
-    /// <summary>Creates a queue, or replaces an existing queue's policy. Idempotent.</summary>
+    /// <summary>Creates a queue, or changes an existing queue's policy. Idempotent.</summary>
     /// <param name="name">The queue's name.</param>
-    /// <param name="policy">
-    /// The complete policy; unset properties are reset to their defaults, except for
-    /// <see cref="QueuePolicy.Ordering"/>. Null: an empty policy.
-    /// </param>
+    /// <param name="policy">The settings to change. Null: none.</param>
     /// <param name="cancellationToken">Cancels the request. The queue may still be changed.</param>
     /// <returns>The cluster revision that includes the change.</returns>
     /// <exception cref="ArgumentOutOfRangeException">A limit is less than 1.</exception>

@@ -21,6 +21,12 @@ public sealed record JobPage
     /// </summary>
     public DateTimeOffset? CompleteSince { get; init; }
 
+    /// <summary>
+    /// Not null if jobs that finished until this time may be missing although their retention has not ended, because a
+    /// limit on the number of finished jobs has removed them. Any page can have it.
+    /// </summary>
+    public DateTimeOffset? EvictedUntil { get; init; }
+
     /// <summary>The cluster revision that was read. It increases with every change.</summary>
     public long Revision { get; init; }
 }

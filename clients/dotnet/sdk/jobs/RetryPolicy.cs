@@ -1,13 +1,21 @@
 namespace Sched.Sdk;
 
 /// <summary>
-/// How often and when a failed job is retried. By default, a job has 12 attempts over about 22 hours, with delays of 10
-/// s, 30 s, 2, 5, 15 and 30 min, 1, 2, 4, 6 and 8 h, each with up to 20% jitter.
+/// How often and when a failed job is retried. A job gets what its policy omits from its queue: the attempts, the
+/// delays or backoff, and the maximum age. By default, a job has 12 attempts over about 22 hours, with delays of 10 s,
+/// 30 s, 2, 5, 15 and 30 min, 1, 2, 4, 6 and 8 h, each with up to 20% jitter.
 /// </summary>
 public sealed record RetryPolicy
 {
-    /// <summary>The number of attempts, including the first, 1 to 1,000. Default: 12.</summary>
-    public int MaxAttempts { get; init; } = 12;
+    /// <summary>
+    /// The number of attempts, including the first, 1 to 1,000. If you do not set it, it reads as 12, but a job gets
+    /// its queue's attempts.
+    /// </summary>
+    public int MaxAttempts
+    {
+        get => RequestedMaxAttempts ?? 12;
+        init => RequestedMaxAttempts = value;
+    }
 
     /// <summary>
     /// The maximum delay before the first retry, 1 ms to 30 days in whole milliseconds. This maximum doubles with each
@@ -34,4 +42,7 @@ public sealed record RetryPolicy
     /// no limit.
     /// </summary>
     public TimeSpan? MaxAge { get; init; }
+
+    /// <summary>Null if <see cref="MaxAttempts"/> was not set.</summary>
+    internal int? RequestedMaxAttempts { get; init; }
 }

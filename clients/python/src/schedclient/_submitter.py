@@ -28,7 +28,7 @@ from ._greenlets import result_of
 from ._io import IoThread, check_can_block
 from ._models import Json
 from ._splitting import MAX_ITEM_BYTES_PER_REQUEST, body_of
-from ._transport import Transport, back_off
+from ._transport import Transport, back_off, new_call_id
 
 # A lone job is sent immediately. Jobs that arrive while this many requests are in flight share the next request.
 MAX_REQUESTS = 2
@@ -192,7 +192,10 @@ class Submitter:
         A job whose caller no longer waits is not resent, because it could replace a newer job of the same key.
         """
         deadline = jobs[-1].deadline
-        outcomes = await self._send_once(jobs, deadline)
+
+        # All requests have one call ID, so that a job that is sent again gets its first answer.
+        send = functools.partial(self._send_once, deadline=deadline, call_id=new_call_id())
+        outcomes = await send(jobs)
         failures = 0
         while time.monotonic() < deadline:
             _fail_dependents(jobs, outcomes)
@@ -202,11 +205,11 @@ class Submitter:
             if not (again := [i for i in failed if not jobs[i].is_abandoned]):
                 break
             failures += 1
-            for i, outcome in zip(again, await self._send_once([jobs[i] for i in again], deadline), strict=True):
+            for i, outcome in zip(again, await send([jobs[i] for i in again]), strict=True):
                 outcomes[i] = outcome
         return outcomes
 
-    async def _send_once(self, jobs: Sequence[_Submission], deadline: float) -> list[Outcome]:
+    async def _send_once(self, jobs: Sequence[_Submission], deadline: float, call_id: str) -> list[Outcome]:
         body = body_of(b'{"jobs":[%b]}' % b",".join(each.job for each in jobs), len(jobs))
         try:
             response = await self._transport.call(
@@ -214,6 +217,7 @@ class Submitter:
                 "/v1/jobs:submit",
                 body,
                 timeout=deadline - time.monotonic(),
+                call_id=call_id,
                 may_retry=lambda: not any(each.is_abandoned for each in jobs),
             )
         except SchedError as error:
@@ -221,7 +225,8 @@ class Submitter:
                 return [error] * len(jobs)
 
             # One job can fail the whole request. Bisect, so that it does not fail the jobs of other callers.
-            half, call, send = len(jobs) // 2, _Call(), functools.partial(self._send_once, deadline=deadline)
+            half, call = len(jobs) // 2, _Call()
+            send = functools.partial(self._send_once, deadline=deadline, call_id=call_id)
             return await call.send(jobs[:half], send) + await call.send(jobs[half:], send)
         outcomes: list[Outcome] = [
             error_from_json(result["error"]) if "error" in result else result["submitted"]

@@ -73,6 +73,10 @@ def segment(name: str) -> str:
     return quote(name, safe="")
 
 
+def new_call_id() -> str:
+    return str(secrets.randbits(62))
+
+
 async def back_off(failures: int, deadline: float = math.inf, nodes: int = 1) -> bool:
     """Waits before a retry, but not beyond the deadline. Returns whether time is left.
 
@@ -142,6 +146,7 @@ class Transport:
         *,
         timeout: float | None = None,
         wait: float = 0,
+        call_id: str = "",
         always_retry: bool = False,
         may_retry: Callable[[], bool] = lambda: True,
         prefers_leader: bool = False,
@@ -153,6 +158,7 @@ class Transport:
             body: A JSON value, or encoded JSON.
             timeout: Limits all attempts together, in seconds. Default: the client's timeout.
             wait: How long the cluster may hold the request, in seconds. It extends the timeout of an attempt.
+            call_id: Set if other requests of the same call may repeat this one's items.
             always_retry: Repeats the request after a lost response even if its route is not idempotent.
             may_retry: Is checked just before each retry.
             prefers_leader: Goes directly to a reachable leader even if its URL is not configured.
@@ -166,7 +172,7 @@ class Transport:
         data = body if body is None or isinstance(body, bytes) else encode_request(body)
 
         # All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
-        headers = self._headers() | {"sched-call": str(secrets.randbits(62))}
+        headers = self._headers() | {"sched-call": call_id or new_call_id()}
         idempotent = always_retry or _is_idempotent(method, path)
         failures, resets, previous = 0, 0, None
         while True:

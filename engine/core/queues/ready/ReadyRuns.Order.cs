@@ -14,6 +14,8 @@ internal sealed partial class ReadyRuns
     private readonly SeqIndex _orderedSlotByKeyHash = new();
     private readonly SeqIndex _orderedSlotByHeadSeq = new();
 
+    public bool HasOrderedKeys => _orderedKeys.Count > 0;
+
     /// <summary>Whether a ready run waits in the list of its key.</summary>
     public bool IsWaitingBehindHead(in Ticket ticket) => _orderedKeys.Count > 0 && HasOrderedKey(in ticket)
         && !(_orderedSlotByHeadSeq.TryGetSlot(ticket.Seq, out var slot)
@@ -22,6 +24,21 @@ internal sealed partial class ReadyRuns
     /// <summary>Whether a live run has a key in an ordered queue.</summary>
     public bool HasOrderedKey(in Ticket ticket) =>
         !ticket.IsPlain && queues[ticket.Queue].Ordering != KeyOrdering.None && GetKeyHash(ticket.Seq) != 0;
+
+    /// <summary>
+    /// Whether a run waits for the older run with its unique key in its own line, instead of being parked. It must not
+    /// get ahead of that run, or of its children, because they could then never start.
+    /// </summary>
+    public bool CanWaitInLine(in Ticket ticket) => HasOrderedKey(in ticket)
+        && !(runs.KeyTakeovers.TryFindByNewerRun(ticket.Seq, out var takeover)
+            && savedStates.HasBegun(takeover.OlderRunSeq)
+            && !(PeekOrderedKey(GetKeyHash(ticket.Seq)) is { HasHeadStarted: true } line
+                && line.HeadSeq == takeover.OlderRunSeq));
+
+    /// <summary>Whether a live run cannot start, because this finished run blocks its key.</summary>
+    public bool IsBlockedBy(long seq, long blocking) =>
+        PeekOrderedKey(GetKeyHash(seq)) is { IsBlocked: true } line && line.HeadSeq == blocking
+        && !_orderedSlotByHeadSeq.TryGetSlot(seq, out _);
 
     /// <summary>The run that blocks the key of a live run; 0 if there is none.</summary>
     public long FindBlockingRun(QueueState queue, long seq) =>

@@ -6,7 +6,8 @@ namespace Sched.Engine;
 /// Lets a session skip runs that should go to another session. A retry avoids the session on which it failed for ten
 /// seconds, if the queue has other sessions. A session that keeps failing gets only a few at-most-once runs. A worker
 /// that cannot read saved state gets no runs that have some. Skipped runs move to a separate subqueue to avoid
-/// head-of-line blocking, and other sessions lease them first.
+/// head-of-line blocking, and other sessions lease them first. All sessions skip a run that is <i>held</i>, because it
+/// is about to be removed.
 /// </summary>
 internal sealed partial class ReadyRuns
 {
@@ -20,6 +21,12 @@ internal sealed partial class ReadyRuns
     // in a session's own subqueue they would block the runs behind them. Only Limits.MaxSavedStates bounds it.
     private const uint AllSessions = 0;
 
+    // Held runs share another subqueue, so that they are free again as soon as their operation is stopped.
+    private const uint HeldRuns = uint.MaxValue;
+
+    // Setting held runs aside leaves this much of an entry's budget to other queues.
+    private const int MinWorkUnitsToHold = Limits.MaxWorkUnitsPerEntry / 2;
+
     /// <summary>Finds the next run in a queue to lease to the session.</summary>
     public bool TryFindNextRun(QueueState queue, SessionState session, bool readsSavedState, out NextRun next)
     {
@@ -27,13 +34,16 @@ internal sealed partial class ReadyRuns
         while (TryFindNextRun(queue, out next))
         {
             var ticket = next.Ticket;
-            if (!MustSessionSkipRun(queue, session, readsSavedState, in ticket, entry.ClockMs))
+            var isHeld = IsHeld(queue, ticket.Seq);
+            if (isHeld
+                ? entry.WorkUnitsLeft < MinWorkUnitsToHold
+                : !MustSessionSkipRun(queue, session, readsSavedState, in ticket, entry.ClockMs))
             {
-                return true;
+                return !isHeld;
             }
 
-            var isShared = savedStates.HasStateOrGroups(ticket.Seq);
-            var subqueue = GetOrAddSkippedSubqueue(queue, isShared ? AllSessions : session.Number);
+            var isShared = isHeld || savedStates.HasStateOrGroups(ticket.Seq);
+            var subqueue = GetOrAddSkippedSubqueue(queue, isHeld ? HeldRuns : isShared ? AllSessions : session.Number);
             if (isShared)
             {
                 CompactIfWasteful(subqueue, queue.ReadyCount);
@@ -67,11 +77,11 @@ internal sealed partial class ReadyRuns
             subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
         {
             ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
-            if (row.SkippingSessionId == AllSessions && row.Tickets.Count > 0)
+            if (row.SkippingSessionId is AllSessions or HeldRuns && row.Tickets.Count > 0)
             {
                 // This subqueue is too long to count. If its first ticket is stale, a grant must drop that first.
                 var head = row.Tickets.First();
-                if (!IsInSubqueue(in head) || !MustSessionSkipRun(queue, session, readsSavedState, in head, clockMs))
+                if (!IsInSubqueue(in head) || !MustStay(subqueue, queue, session, readsSavedState, in head, clockMs))
                 {
                     return true;
                 }
@@ -123,6 +133,16 @@ internal sealed partial class ReadyRuns
         return false;
     }
 
+    private bool IsHeld(QueueState queue, long seq) => marks.IsMarked(queue.NamespaceNumber, seq)
+        || (families.AwaitsCancellation(seq) && entry.Rules.MarksBeforeSweep);
+
+    // Each subqueue keeps a run only for its own reason, so that a run with another reason blocks no run behind it.
+    private bool MustStay(
+        int subqueue, QueueState queue, SessionState session, bool readsSavedState, in Ticket ticket, long clockMs) =>
+        _subqueues.GetReadOnly(subqueue).SkippingSessionId == HeldRuns
+            ? IsHeld(queue, ticket.Seq)
+            : MustSessionSkipRun(queue, session, readsSavedState, in ticket, clockMs);
+
     private bool MustSessionSkipRun(
         QueueState queue, SessionState session, bool readsSavedState, in Ticket ticket, long clockMs) =>
         (!readsSavedState && savedStates.HasStateOrGroups(ticket.Seq))
@@ -153,7 +173,7 @@ internal sealed partial class ReadyRuns
         {
             var subqueue = link;
             if (TryPeekValidTicket(subqueue, out var head)
-                && !MustSessionSkipRun(queue, session, readsSavedState, in head, entry.ClockMs))
+                && !MustStay(subqueue, queue, session, readsSavedState, in head, entry.ClockMs))
             {
                 _subqueues[subqueue].Tickets.RemoveFirst(pool);
                 _subqueues[queue[head.Priority].RequeuedSubqueueSlot].Tickets.Append(pool, in head);

@@ -13,7 +13,9 @@ internal sealed partial class ReadyRuns(
     QueueTable queues,
     KeySettingsTable keySettings,
     WaitTable waits,
-    SavedStateTable savedStates) : IDisposable
+    SavedStateTable savedStates,
+    FamilyTable families,
+    BulkMarks marks) : IDisposable
 {
     public const int NoKey = -1;
 
@@ -35,7 +37,7 @@ internal sealed partial class ReadyRuns(
             return;
         }
 
-        if (!ticket.IsPlain && runs.KeyTakeovers.MustWaitForOlderRun(ticket.Seq) && !HasOrderedKey(in ticket))
+        if (!ticket.IsPlain && runs.KeyTakeovers.MustWaitForOlderRun(ticket.Seq) && !CanWaitInLine(in ticket))
         {
             Park(queue, in ticket);
             return;
@@ -74,8 +76,8 @@ internal sealed partial class ReadyRuns(
 
     /// <summary>
     /// Whether a due run is parked in the timing wheel with the maximum due time. It waits for its dependencies, its
-    /// children, capacity, or an older run with the same unique key. In the last case, a run with an ordered key waits
-    /// in its line instead.
+    /// children, capacity, or an older run with the same unique key. For the last case, see
+    /// <see cref="CanWaitInLine"/>.
     /// </summary>
     public static bool IsParked(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.MaxDue;
 

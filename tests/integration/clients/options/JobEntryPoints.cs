@@ -87,7 +87,7 @@ internal static class JobEntryPoints
 
     private static async Task<IMessage> SubmitManyAsync(OptionFixture context, JobRequest job, int copies)
     {
-        var first = (await context.Client.SubmitManyAsync([.. Enumerable.Repeat(job, copies)], Stop))[0];
+        var first = (await context.Client.TrySubmitManyAsync([.. Enumerable.Repeat(job, copies)], Stop))[0];
         return await context.ReadJobAsync(first.Job?.Id ?? throw first.Error!);
     }
 

@@ -60,7 +60,7 @@ public sealed class BatchAccessTests(AuthCluster cluster, AuthNamespace space)
         await owner.Batches.OpenAsync("mixed", cancellationToken: Stop);
         var job = new JobRequest { Type = "t" };
 
-        var results = await outsider.SubmitManyAsync(
+        var results = await outsider.TrySubmitManyAsync(
             [
                 job with { Id = "a", Batch = "mixed" },
                 job with { Id = "a", Batch = "missing" },

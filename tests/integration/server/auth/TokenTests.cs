@@ -452,7 +452,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
         var left = Assert.Single(channels, static each => each.Name.StartsWith("reused", StringComparison.Ordinal));
         Assert.Equal(("reused-both", "x"), (left.Name, Assert.Single(left.Namespaces)));
         var own = await admin.Cluster().ListAuditAsync(new() { Namespace = "reused" }, cancellationToken: Stop);
-        Assert.Equal(["CreateNamespace", "DeleteNamespace"], own.Events.Select(static it => $"{it.Action}"));
+        Assert.Equal(["CreateNamespace"], own.Events.Select(static it => $"{it.Action}"));
         var all = await admin.Cluster().ListAuditAsync(new(), cancellationToken: Stop);
         Assert.Equal("reused (deleted)", all.Events.Single(static it => it.Names.Contains("secret")).Namespace);
     }

@@ -34,7 +34,7 @@ public sealed class BatchRuleTests : IAsyncLifetime
         var first = new JobRequest { Type = "t", Id = "a", Batch = "b", Payload = "old"u8.ToArray() };
         await Client.SubmitAsync(first, Stop);
 
-        var results = await Client.SubmitManyAsync(
+        var results = await Client.TrySubmitManyAsync(
             [
                 first with { Payload = "new"u8.ToArray(), Priority = 1 },
                 first with { Type = "other" },

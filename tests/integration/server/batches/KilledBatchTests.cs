@@ -86,7 +86,7 @@ public sealed class KilledBatchTests
         await client.Batches.OpenAsync("news", new JobRequest { Type = "report" }, cancellationToken: killed);
         foreach (var some in Enumerable.Range(0, members).Chunk(1_000))
         {
-            var results = await client.SubmitManyAsync(
+            var results = await client.TrySubmitManyAsync(
                 [.. some.Select(static i => new JobRequest { Type = "issue", Batch = "news", Id = $"{i}" })], killed);
             Assert.All(results, static result => Assert.Null(result.Error));
         }

@@ -22,7 +22,7 @@ public sealed class BlockSubmitTests(OneNode shared)
     public async Task Each_job_of_a_block_can_be_read_and_cancelled_individually()
     {
         using var client = Client("default");
-        var results = await client.SubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(NewJob)], Stop);
+        var results = await client.TrySubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(NewJob)], Stop);
 
         Assert.All(results, static result => Assert.Null(result.Error));
         Assert.Equal(Jobs, results.Select(static result => result.Id).Distinct().Count());
@@ -124,7 +124,7 @@ public sealed class BlockSubmitTests(OneNode shared)
         });
         using var client = Client("narrow");
 
-        var results = await client.SubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(NewJob)], Stop);
+        var results = await client.TrySubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(NewJob)], Stop);
 
         Assert.All(results.Take(maxJobs), static result => Assert.False(result.Job!.IsDuplicate));
         Assert.All(results.Skip(maxJobs), static result => Assert.Equal("QUOTA_EXCEEDED", result.Error!.Reason));
@@ -137,7 +137,7 @@ public sealed class BlockSubmitTests(OneNode shared)
         JobRequest[] jobs = [.. Enumerable.Range(0, Jobs).Select(NewJob)];
         jobs[77] = jobs[77] with { Type = "" };
 
-        var results = await client.SubmitManyAsync(jobs, Stop);
+        var results = await client.TrySubmitManyAsync(jobs, Stop);
 
         var rejected = Assert.Single(results, static result => result.Error is not null);
         Assert.Equal((results[77].Id, ErrorReasons.InvalidField), (rejected.Id, rejected.Error!.Reason));

@@ -23,6 +23,8 @@ public sealed class DiskFullTests
             Job = new JobSpec { Type = "t" },
         };
         await node.Api.PutOneAsync(new PutSchedule { Schedule = hourly });
+        var frequent = new ScheduleSpec(hourly) { Name = "frequent", Times = new ScheduleTimes { Every = { "1s" } } };
+        await node.Api.PutOneAsync(new PutSchedule { Schedule = frequent });
         await node.Api.TriggerAsync("hourly", "first");
         Assert.Null(await node.SubmitAsync("old"));
         await node.Api.OpenBatchAsync(new OpenBatchRequest { Name = "old" });
@@ -53,6 +55,17 @@ public sealed class DiskFullTests
         Assert.True((await node.Api.PutOneAsync(new PutSchedule { Schedule = hourly })).Changed.Unchanged);
         hourly.Times.Every[0] = "2h";
         Assert.Equal("DISK_FULL", (await node.Api.PutOneAsync(new PutSchedule { Schedule = hourly })).Error.Reason);
+
+        await new QueueService.QueueServiceClient(node.Invoker).PauseKeyAsync(
+            new PauseKeyRequest { Queue = "default", Key = "acme" },
+            cancellationToken: TestContext.Current.CancellationToken);
+
+        // A schedule's pause passes too, although it must first account for the occurrences that were not planned.
+        await Eventually.HoldsAsync(
+            async () => (await node.Api.GetScheduleAsync("frequent")).Next[0].Due.ToDateTimeOffset()
+                < DateTimeOffset.UtcNow.AddSeconds(-1),
+            "an occurrence is overdue");
+        Assert.Null(Assert.Single((await node.Api.PauseAsync("", "frequent")).Results).Error);
     }
 
     // A log file can be deleted only after two checkpoints, and checkpoints are normally triggered by new log entries.

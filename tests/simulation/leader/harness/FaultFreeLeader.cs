@@ -69,6 +69,8 @@ internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
 
     public bool IsFull { get; set; }
 
+    public IReadOnlyCollection<string> FillingNamespaces { get; set; } = [];
+
     /// <summary>If set, the leader throws this exception once, the next time it looks for schedules to plan.</summary>
     public Exception? Fault { get; set; }
 

@@ -12,6 +12,10 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
     /// <summary>Whether the test expects the session to end.</summary>
     public bool MayBeClosed { get; init; }
 
+    public bool MayBeDrained { get; init; }
+
+    public bool IsDrained { get; private set; }
+
     public string Namespace { get; init; } = JobEngine.DefaultNamespace;
 
     /// <summary>Completes when the worker reads its connection.</summary>
@@ -48,7 +52,11 @@ internal sealed class HoldingWorker(FaultFreeLeader leader, string queue) : IWor
 
     public void SendLeaseNotices(IReadOnlyList<LeaseNotice> notices) => Notices.AddRange(notices);
 
-    public void SendDrain() => Assert.Fail("No worker is drained.");
+    public void SendDrain()
+    {
+        Assert.True(MayBeDrained, "No worker is drained.");
+        IsDrained = true;
+    }
 
     public void OnClosed(string reason) =>
         Assert.True(MayBeClosed || reason is DisconnectReason.NotLeader or DisconnectReason.WorkerShutdown, reason);

@@ -288,7 +288,7 @@ public sealed partial class OutboxTests : IDisposable
             () => jobs.OpenBatchAsync("import"),
             () => shop.Get<JobClient>().BatchOf("import").EnqueueAsync(order),
             () => client.SubmitAsync(jobs.JobFor(order)),
-            () => client.SubmitManyAsync([jobs.JobFor(order)]),
+            () => client.TrySubmitManyAsync([jobs.JobFor(order)]),
             () => client.Batches.OpenAsync("import"),
             () => client.Batches.CloseAsync("import"),
             () => client.Batches.AcceptAsync("import"),

@@ -23,7 +23,7 @@ public sealed class DependentSubmitTests
     public void A_dependent_waits_for_earlier_requests_and_gets_the_retryable_error_of_its_dependency()
     {
         using var client = NewClient(maxJobsPerRequest: 1);
-        var results = client.SubmitManyAsync([Dependency, Dependent], Stop);
+        var results = client.TrySubmitManyAsync([Dependency, Dependent], Stop);
 
         var call = _cluster.NextCall();
         Assert.False(_cluster.HasCall);
@@ -38,7 +38,7 @@ public sealed class DependentSubmitTests
     public void The_dependents_of_a_rejected_job_are_not_sent_without_it(int maxJobsPerRequest)
     {
         using var client = NewClient(maxJobsPerRequest);
-        var results = client.SubmitManyAsync(
+        var results = client.TrySubmitManyAsync(
             [Dependency, Dependent with { Id = "b" }, Dependent with { After = WaitTargets.ForJobs("b") }], Stop);
 
         V1.ItemError reused = new() { Code = (int)StatusCode.AlreadyExists, Reason = ErrorReasons.JobIdReused };
@@ -57,7 +57,7 @@ public sealed class DependentSubmitTests
     public void The_dependent_of_a_superseded_job_is_not_sent_without_it()
     {
         using var client = NewClient(maxJobsPerRequest: 1);
-        var results = client.SubmitManyAsync([Dependency, Dependent], Stop);
+        var results = client.TrySubmitManyAsync([Dependency, Dependent], Stop);
 
         _cluster.NextCall().Answer.SetResult(new V1.SubmitJobsResponse
         {
@@ -72,7 +72,7 @@ public sealed class DependentSubmitTests
     {
         using var client = NewClient();
 
-        _ = client.SubmitManyAsync([.. Enumerable.Repeat(Dependent, 64)], Stop);
+        _ = client.TrySubmitManyAsync([.. Enumerable.Repeat(Dependent, 64)], Stop);
 
         Assert.Equal(64, _cluster.NextCall().Request<V1.SubmitJobsRequest>().Jobs.Count);
     }

@@ -11,7 +11,7 @@ namespace Sched.Tests.Sdk;
 /// </summary>
 public sealed class RoundTripTests
 {
-    private static readonly string[] NonSettings = ["namespace", "name", "reset_declared_limits"];
+    private static readonly string[] NonSettings = ["namespace", "name", "reset_declared_limits", "reset"];
 
     // The choice selects the ordering. A retry policy has delays or a backoff, but never both.
     [Theory]
@@ -32,6 +32,8 @@ public sealed class RoundTripTests
         }
 
         var put = Messages.ToQueue("ns", "q", new QueueInfo(queue, revision: 1).Policy);
+
+        Assert.Contains("limits", put.Reset);
 
         // The policy of an unordered queue sets no ordering, so that a put keeps one that is declared meanwhile.
         queue.Ordering = queue.Ordering == V1.Ordering.None ? V1.Ordering.Unspecified : queue.Ordering;

@@ -104,7 +104,7 @@ public sealed class SubmitTests
         var jobs = Enumerable.Range(0, 1_000).Select(
             i => Mail with { Id = idPrefix.Length == 0 ? null : $"{idPrefix}{i}", Payload = new byte[1_500] });
 
-        var results = _pump.Run(client.SubmitManyAsync([.. jobs], Cancelled));
+        var results = _pump.Run(client.TrySubmitManyAsync([.. jobs], Cancelled));
 
         Assert.Equal(1_000, results.Count(static result => result.Job is not null));
         Assert.InRange(sizes.Max(), 400_000, 512 << 10);
@@ -120,7 +120,7 @@ public sealed class SubmitTests
         JobRequest[] jobs = [.. Enumerable.Repeat(Mail with { Payload = new byte[1_500] }, 200)];
 
         var singles = Finish(Task.WhenAll(jobs.Select(job => client.SubmitAsync(job, Cancelled))));
-        var many = Finish(client.SubmitManyAsync(jobs, Cancelled));
+        var many = Finish(client.TrySubmitManyAsync(jobs, Cancelled));
 
         Assert.Equal(200, singles.DistinctBy(static job => job.Id).Count());
         Assert.Equal(200, many.Count(static result => result.Job is not null));
@@ -153,7 +153,7 @@ public sealed class SubmitTests
             });
         using var client = NewClient();
 
-        var results = Finish(client.SubmitManyAsync(
+        var results = Finish(client.TrySubmitManyAsync(
             [.. Enumerable.Range(0, 4).Select(static i => Mail with { Id = $"{i}" })], Cancelled));
 
         Assert.Equal(["0"], stored);
@@ -177,7 +177,7 @@ public sealed class SubmitTests
 
         Assert.True(_pump.Run(client.SubmitAsync(Mail with { Id = "a" }, Cancelled)).IsDuplicate);
         Assert.False(_pump.Run(client.SubmitAsync(Mail, Cancelled)).IsDuplicate);
-        var many = _pump.Run(client.SubmitManyAsync([Mail with { Id = "a" }, Mail], Cancelled));
+        var many = _pump.Run(client.TrySubmitManyAsync([Mail with { Id = "a" }, Mail], Cancelled));
         Assert.Equal([true, false], many.Select(static result => result.Job?.IsDuplicate));
     }
 
@@ -251,7 +251,7 @@ public sealed class SubmitTests
             });
         };
         using var client = NewClient();
-        var results = Finish(client.SubmitManyAsync(
+        var results = Finish(client.TrySubmitManyAsync(
             [Mail with { Id = "a" }, Mail with { Id = "b" }, Mail with { Id = "c" }], Cancelled));
 
         Assert.Equal([["a", "b", "c"], ["b"]], sent);
@@ -268,7 +268,7 @@ public sealed class SubmitTests
             return Accept(call);
         };
         using var client = NewClient(options => options with { MaxJobsPerRequest = 300 });
-        var results = Finish(client.SubmitManyAsync(
+        var results = Finish(client.TrySubmitManyAsync(
             [.. Enumerable.Range(0, 1_000).Select(i => Mail with { Id = $"{i}" })], Cancelled));
 
         Assert.Equal([300, 300, 300, 100], sizes);
@@ -292,7 +292,7 @@ public sealed class SubmitTests
             _ => [keyed, unique],
         };
 
-        _ = client.SubmitManyAsync(jobs, Cancelled);
+        _ = client.TrySubmitManyAsync(jobs, Cancelled);
 
         var first = _cluster.NextCall();
         Assert.Equal(isConcurrent, _cluster.HasCall);
@@ -317,7 +317,7 @@ public sealed class SubmitTests
         using var client = NewClient(options => options with { MaxJobsPerRequest = 1 });
         var unique = new Sched.Sdk.UniqueKey { Key = "u" };
 
-        var results = Finish(client.SubmitManyAsync(
+        var results = Finish(client.TrySubmitManyAsync(
             [
                 Mail with { Id = "a", Key = "k" }, Mail with { Id = "b", Key = "k", Unique = unique },
                 Mail with { Id = "c", Key = "other" }, Mail with { Id = "d", Unique = unique },
@@ -334,7 +334,7 @@ public sealed class SubmitTests
     public void A_request_that_is_in_flight_when_its_call_stops_keeps_its_results()
     {
         using var client = NewClient(options => options with { MaxJobsPerRequest = 1 });
-        var results = client.SubmitManyAsync([Mail, Mail, Mail], Cancelled);
+        var results = client.TrySubmitManyAsync([Mail, Mail, Mail], Cancelled);
         var (first, second) = (_cluster.NextCall(), _cluster.NextCall());
 
         first.Answer.SetResult(Accept(first, static _ => Full));
@@ -365,7 +365,7 @@ public sealed class SubmitTests
         using var client = NewClient();
         var large = Mail with { Key = "k", Payload = new byte[60_000] };
 
-        _ = client.SubmitManyAsync([.. Enumerable.Repeat(large, 100)], Cancelled);
+        _ = client.TrySubmitManyAsync([.. Enumerable.Repeat(large, 100)], Cancelled);
 
         Assert.InRange(_cluster.NextCall().Request<SubmitJobsRequest>().Jobs.Count, 1, 99);
         Assert.False(_cluster.HasCall);
@@ -397,7 +397,7 @@ public sealed class SubmitTests
                 Mail with { Id = hasIds ? $"{i}" : null, Key = $"{i / jobsPerKey}", Due = DateTimeOffset.UnixEpoch }),
         ];
 
-        var results = Finish(client.SubmitManyAsync(jobs, Cancelled));
+        var results = Finish(client.TrySubmitManyAsync(jobs, Cancelled));
 
         Assert.Equal(expected, string.Join(", ", sent));
         Assert.Equal(jobs.Length, results.Count(static result => result.Job is not null));

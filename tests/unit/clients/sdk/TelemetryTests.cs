@@ -185,7 +185,7 @@ public sealed class TelemetryTests : IDisposable
         };
         using var client = NewClient();
 
-        _pump.Run(client.SubmitManyAsync(
+        _pump.Run(client.TrySubmitManyAsync(
             [.. Enumerable.Repeat(new JobRequest { Type = _type }, 64)], CancellationToken.None));
 
         Assert.Equal(Enumerable.Repeat(ErrorReasons.QuotaExceeded, 64), _errors);

@@ -30,6 +30,7 @@ public sealed class CommandDefinitionTests
         [typeof(SetKeyOverride)] = [HasSettings],
         [typeof(SetPause)] = [HasSettings],
         [typeof(SetMaintenancePause)] = [HasSettings],
+        [typeof(DrainSession)] = [],
         [typeof(DeleteQueue)] = [ExpandsLeases],
         [typeof(DeleteNamespace)] = [ExpandsLeases],
         [typeof(SubmitJobs)] = [Splits, ExpandsLeases, Prefetches, ReadsJobs],

@@ -312,8 +312,11 @@ public sealed partial class LimitTests
             cluster => !IsSeen(cluster, AckType.Cancel, n, inQueue: Limits.MaxOutcomesPerQueue + 1)),
         [nameof(Limits.MaxOutcomesPerQueue)] = n => InGroup(
             cluster => IsSeen(cluster, AckType.Cancel, DayMs, inQueue: n)),
-        [nameof(Limits.MaxOutcomesPerCluster)] = n => InGroup(
-            cluster => IsSeen(cluster, AckType.Cancel, DayMs, inGroup: n)),
+        [nameof(Limits.MaxOutcomesPerNamespace)] = n => InGroup(
+            cluster => IsSeen(cluster, AckType.Cancel, DayMs, inNamespace: n)),
+        [nameof(Limits.MaxOutcomesPerCluster)] = n => InGroup(cluster =>
+            IsSeen(cluster, AckType.Cancel, DayMs, inGroup: n) && cluster.Engine.History.LastUnlistedOutcome == 0),
+        [nameof(Limits.MaxAnswers)] = n => InGroup(cluster => KeepsFirstAnswer(cluster, count: (n + 1) / 2)),
         [nameof(Limits.MaxRunningBulkOperations)] = n => InGroup(
             cluster => Enumerable.Range(1, (int)n).All(i => cluster.Apply(Bulk($"{i}")).Code == ResultCode.Done)),
         [nameof(Limits.MaxRunningBatchCancellations)] = n => InGroup(cluster => Enumerable.Range(1, (int)n).All(
@@ -606,15 +609,33 @@ public sealed partial class LimitTests
     /// <summary>Whether the first job's record still exists after other jobs finish and time passes.</summary>
     [Theory]
     [InlineData(Limits.MaxOutcomesPerQueue + 1, 2)]
-    [InlineData(2, Limits.MaxOutcomesPerCluster + 1)]
-    public void No_number_of_finished_jobs_evicts_a_dead_job(long inQueue, long inCluster) => Assert.True(
-        InGroup(cluster => IsSeen(cluster, AckType.Fail, 13 * DayMs, inQueue, inCluster)));
+    [InlineData(2, Limits.MaxOutcomesPerNamespace + 1)]
+    public void No_number_of_finished_jobs_evicts_a_dead_job(long inQueue, long inNamespace) => Assert.True(
+        InGroup(cluster => IsSeen(cluster, AckType.Fail, 13 * DayMs, inQueue, inNamespace: inNamespace)));
 
-    private static bool IsSeen(NearLimitEngine cluster, AckType ackType, long atMs, long inQueue = 2, long inGroup = 2)
+    [Fact]
+    public void The_outcomes_of_other_namespaces_evict_no_job() => Assert.True(
+        InGroup(cluster => IsSeen(cluster, AckType.Cancel, DayMs, inGroup: 2 * Limits.MaxOutcomesPerCluster)));
+
+    // A lone namespace gets half of the answers.
+    private static bool KeepsFirstAnswer(NearLimitEngine cluster, long count)
+    {
+        var job = new NewJob { Id = "job"u8.ToArray() };
+        for (var call = 1; call <= count; call++)
+        {
+            cluster.Answers.Record(ns: 1, call, in job, new ItemResult(ResultCode.BatchNotFound));
+        }
+
+        return cluster.Engine.Namespaces.HasAnswer(ns: 1, call: 1, in job);
+    }
+
+    private static bool IsSeen(
+        NearLimitEngine cluster, AckType ackType, long atMs, long inQueue = 2, long inGroup = 2, long inNamespace = 2)
     {
         cluster.Submit(1);
         End(cluster, 1, ackType);
         (cluster.OutcomesInQueue, cluster.OutcomesInCluster) = (inQueue - 1, inGroup - 1);
+        cluster.AddOutcomesToNamespace(inNamespace - 2);
         cluster.Submit(1);
         End(cluster, 2, ackType);
         cluster.ClockMs = atMs;

@@ -44,7 +44,7 @@ public sealed class NamespaceTests : IDisposable
         cluster.Advance(0);
 
         Assert.Equal(
-            ["shop", "shop", "shop (deleted)", "shop (deleted)"],
+            ["shop", "shop (deleted)", "shop (deleted)", "shop (deleted)"],
             cluster.Engine.Cluster.ListAuditEvents("", long.MaxValue, 4).Select(static row => row.Namespace));
     }
 

@@ -108,12 +108,16 @@ public sealed class ReadBudgetTests : IDisposable
             Namespace, "all", new BulkAction(BulkKind.Cancel), new BulkScope("", 0, false), default)).ReturnValue;
         long[] runs = [.. Enumerable.Range(1, Count).Select(static seq => (long)seq)];
 
-        var changed = (int)Apply(new BulkStep(number, 1, runs, default)).ReturnValue;
+        Apply(new BulkStep(number, 1, runs, default));
         _cluster.Restart();
 
+        var marked = _cluster.Engine.BulkOperations.ListMarked(Namespace, "all", Count);
         var deferred = Assert.Single(_cluster.Engine.BulkOperations.ListRunning()).DeferredRuns;
-        Assert.Equal(runs[changed..], deferred);
-        Assert.Equal(Count - changed, Apply(new BulkStep(number, 2, deferred, default)).ReturnValue);
+        Assert.Equal(runs[marked.Length..], deferred);
+        Apply(new BulkStep(number, 2, deferred, default));
+        var changed = (int)Apply(BulkStep.Sweep(number, 3, runs, Count)).ReturnValue;
+        Assert.Equal(runs[changed..], _cluster.Engine.BulkOperations.ListMarked(Namespace, "all", Count));
+        Assert.Equal(Count - changed, Apply(BulkStep.Sweep(number, 4, runs[changed..], Count)).ReturnValue);
         Assert.Empty(_cluster.Engine.BulkOperations.ListRunning());
     }
 

@@ -24,7 +24,7 @@ public sealed class SubmissionTests
             RecordReader = null!,
         };
         var submission = new Submission(
-            node, "default", AnyCaller.Anna, 0, [.. Enumerable.Repeat(new V1.JobSpec(), 1_000)]);
+            node, "default", AnyCaller.Anna, 0, featureLevel: 3, [.. Enumerable.Repeat(new V1.JobSpec(), 1_000)]);
 
         var validating = scheduler.RunAsync(() => submission.ValidateAsync(Submission.ListFields).AsTask());
         var found = 0;

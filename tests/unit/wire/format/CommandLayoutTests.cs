@@ -41,9 +41,10 @@ public sealed class CommandLayoutTests
 
     // With too low a level, the leader would propose a command that stops the nodes of an older version.
     [Fact]
-    public void A_command_requires_level_2_exactly_if_version_0_1_cannot_read_it()
+    public void A_command_requires_the_first_level_whose_release_can_read_it()
     {
         const int MaxInitialTag = 44;
+        const int MaxRc2Tag = 59;
         var generated = FormatGenerators.EachCommand.SelectMany(generator => generator.Sample(20, 5));
 
         Assert.All(Samples.Commands.Concat(Samples.ExtendedCommands).Concat(generated), command =>
@@ -54,7 +55,10 @@ public sealed class CommandLayoutTests
                 || (command is SubmitJobs submit && submit.Jobs.Any(
                     job => job.Dependencies is not null || job.Child is not null || !job.Spec.After.IsEmpty))
                 || (command is AckRuns ack && ack.Items.Any(item => item.AckType >= AckType.KeyRateLimited));
-            Assert.Equal(isNew ? FeatureLevels.Version1 : FeatureLevels.Initial, command.MinFeatureLevel);
+            var level = CommandLayouts.Of(command).Tag > MaxRc2Tag ? FeatureLevels.Version1Rc3
+                : isNew ? FeatureLevels.Version1
+                : FeatureLevels.Initial;
+            Assert.Equal(level, command.MinFeatureLevel);
         });
     }
 

@@ -117,7 +117,8 @@ public static class FormatGenerators
         from queues in Gen.NonEmptyListOf(Text)
         from hasWaits in Bool
         from jobs in Gen.ArrayOf(hasWaits ? WaitingJobOf(queues.Count) : JobOf(queues.Count))
-        select (Command)new SubmitJobs(space, [.. queues], jobs);
+        from call in Gen.Elements(0, 1, long.MaxValue)
+        select (Command)new SubmitJobs(space, [.. queues], jobs) { Call = call };
 
     private static readonly Gen<AckItem> Item =
         from seq in Long
@@ -406,6 +407,7 @@ public static class FormatGenerators
         from ms in Long from number in Int select (Command)new RewindTime(ms, number),
         Long.Select(to => (Command)new ResumeCluster(to)),
         from isPaused in Bool from note in Text select (Command)new SetMaintenancePause(isPaused) { Note = note },
+        from session in Gen.Choose(0, int.MaxValue) select (Command)new DrainSession((uint)session),
         from space in Text from jobs in Jobs select (Command)new DeleteJobs(space, jobs),
         from space in Text from id in Text from kind in Gen.Elements(Enum.GetValues<BulkKind>()) from queue in Text
             from over in Long from force in Bool from states in UInt from filter in Bytes

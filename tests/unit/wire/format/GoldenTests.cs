@@ -143,6 +143,7 @@ public sealed class GoldenTests
         { nameof(RunChildren), "34 09000000 4d f103000000000000 036f6372 ac02 020708 02 e807 ac02 8827" },
         { nameof(ChildStep), "35 03 05 04 03 05 00 ac02" },
         { nameof(SetMaintenancePause), "36 01 03776879" },
+        { nameof(DrainSession), "3d 07000000" },
     };
 
     public static TheoryData<string, string> ExtendedCommands => new()

@@ -272,6 +272,7 @@ internal static class Samples
         SetKeyOverride, SetPause, SaveState, new GrantResumableLeases(9, 16, 256, 1 << 20),
         RunChildren, new ChildStep(3, GroupStage.Cancelling, 4, [5, 0, 300]),
         new SetMaintenancePause(true) { Note = "why" },
+        new DrainSession(7),
     ];
 
     /// <summary>Commands of feature level 1 with the fields and values that level 2 adds.</summary>

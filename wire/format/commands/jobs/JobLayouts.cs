@@ -7,7 +7,9 @@ internal static class JobLayouts
 {
     public static readonly CommandLayout[] All =
     [
-        CommandLayout.FromMethods<SubmitJobs>(5, SubmitJobsLayout.Write, SubmitJobsLayout.Read),
+        CommandLayout.FromMethods<SubmitJobs>(5, SubmitJobsLayout.Write, SubmitJobsLayout.Read).Extend<SubmitJobs>(
+            60, static submit => submit.Call != 0,
+            static (ref fields, submit) => submit with { Call = fields.SerializeVarint(submit.Call) }),
         CommandLayout.FromFields(6, new CancelJobs("", [], false), static (ref fields, cancel) => cancel with
         {
             Namespace = fields.Serialize(cancel.Namespace),

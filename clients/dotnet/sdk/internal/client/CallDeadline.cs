@@ -13,6 +13,9 @@ internal readonly record struct CallDeadline(long Start, long Response, TimeSpan
     /// <summary>No retry starts after this many connection resets; null for no limit.</summary>
     public int? MaxResets { get; private init; }
 
+    /// <summary>The number of the call whose request this is; 0 if the request is a call of its own.</summary>
+    public long Call { get; init; }
+
     public static CallDeadline At(long deadline) => new(deadline, deadline);
 
     /// <summary>

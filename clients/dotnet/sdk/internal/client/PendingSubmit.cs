@@ -26,6 +26,9 @@ internal sealed class PendingSubmit(
     /// <summary>The deadline, as a time provider timestamp.</summary>
     public required long Deadline { get; init; }
 
+    /// <summary>The call number of the job's first request, which its retries keep; 0 until it is sent.</summary>
+    public long Call { get; set; }
+
     /// <summary>True if the caller has cancelled. An unsent job can then be dropped.</summary>
     public bool IsAbandoned => cancellationToken.IsCancellationRequested;
 

@@ -7,6 +7,9 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
 {
+    /// <inheritdoc cref="UnaryCaller.NewCall"/>
+    public long NewCall() => caller.NewCall();
+
     /// <summary>Fills <paramref name="results"/> as responses arrive, and returns it.</summary>
     /// <remarks>After a result for which <paramref name="stopsCall"/> is true, no further half is sent.</remarks>
     public async Task<SubmitResult[]> SendAsync(
@@ -17,6 +20,7 @@ internal sealed class SubmitCall(UnaryCaller caller, Func<ulong> random)
         Predicate<SubmitResult> stopsCall,
         CancellationToken cancellationToken)
     {
+        deadline = deadline.Call == 0 ? deadline with { Call = NewCall() } : deadline;
         var failedDependencies = new FailedDependencies();
         var parts = new Stack<List<int>>([[.. Enumerable.Range(0, jobs.Count)]]);
         SchedException? stopError = null;

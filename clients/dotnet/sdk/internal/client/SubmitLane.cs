@@ -70,7 +70,8 @@ internal sealed class SubmitLane(
         var bytes = 0;
         while (block.Count < MaxJobsPerRequest && _queue.First is { } node)
         {
-            if (block.Count > 0 && bytes + node.Value.Size + RequestChunker.FrameBytes > RequestChunker.MaxBytes)
+            if (block.Count > 0 && (node.Value.Call != block[0].Call
+                || bytes + node.Value.Size + RequestChunker.FrameBytes > RequestChunker.MaxBytes))
             {
                 break;
             }
@@ -99,10 +100,12 @@ internal sealed class SubmitLane(
             // response is awaited until the last deadline: otherwise, with many callers, every request would contain a
             // job that leaves it no time.
             var results = new SubmitResult[block.Count];
+            var number = block[0].Call == 0 ? call.NewCall() : block[0].Call;
+            block.ForEach(submit => submit.Call = number);
             var sending = call.SendAsync(
                 namespaceName,
                 [.. block.Select(static submit => submit.Spec)],
-                new CallDeadline(block[0].Deadline, block[^1].Deadline),
+                new CallDeadline(block[0].Deadline, block[^1].Deadline) { Call = number },
                 results,
                 stopsCall: static _ => false,
                 CancellationToken.None);

@@ -35,6 +35,9 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
     public long NewDeadline() =>
         _time.GetTimestamp() + (long)(options.Timeout.TotalSeconds * _time.TimestampFrequency);
 
+    /// <summary>Returns a number for <see cref="CallDeadline.Call"/>.</summary>
+    public long NewCall() => (long)(random() >> 1);
+
     public TimeSpan Remaining(long deadline) => _time.GetElapsedTime(_time.GetTimestamp(), deadline);
 
     public Task<TResponse> CallAsync<TResponse>(
@@ -88,7 +91,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         CallDeadline deadline,
         CancellationToken cancellationToken)
     {
-        var headers = NewHeaders();
+        var headers = NewHeaders(deadline.Call == 0 ? NewCall() : deadline.Call);
         var rpc = new RpcPathRecorder();
         AsyncUnaryCall<TResponse> Start(CallInvoker invoker, CallOptions call) => start(invoker.Intercept(rpc), call);
 
@@ -155,9 +158,9 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
     }
 
     // Retries reuse the call ID, so that the server can recognize a change made by an earlier attempt.
-    private Metadata NewHeaders()
+    private Metadata NewHeaders(long call)
     {
-        var number = (random() >> 1).ToString(CultureInfo.InvariantCulture);
+        var number = call.ToString(CultureInfo.InvariantCulture);
         var headers = new Metadata { { ClientHeader, _clientName }, { CallHeader, number } };
         if (options.AllowStaleReads)
         {

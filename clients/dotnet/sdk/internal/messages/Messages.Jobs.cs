@@ -22,7 +22,7 @@ internal static partial class Messages
             "A retry policy can have Delays or a backoff, not both. Remove one.", nameof(rule)),
         _ => new V1.RetryPolicy
         {
-            MaxAttempts = ToCount(rule.MaxAttempts),
+            MaxAttempts = rule.RequestedMaxAttempts is { } attempts ? ToCount(attempts) : 0,
             Backoff = ToDuration(rule.Backoff),
             BackoffMax = ToDuration(rule.BackoffMax),
             Delays = { rule.Delays.Select(Duration.FromTimeSpan) },
@@ -32,7 +32,7 @@ internal static partial class Messages
 
     public static RetryPolicy? ToRule(V1.RetryPolicy? policy) => policy is null ? null : new RetryPolicy
     {
-        MaxAttempts = policy.MaxAttempts == 0 ? new RetryPolicy().MaxAttempts : policy.MaxAttempts,
+        RequestedMaxAttempts = policy.MaxAttempts == 0 ? null : policy.MaxAttempts,
         Backoff = policy.Backoff?.ToTimeSpan(),
         BackoffMax = policy.BackoffMax?.ToTimeSpan(),
         Delays = [.. policy.Delays.Select(static pause => pause.ToTimeSpan())],

@@ -47,6 +47,7 @@ internal static partial class Messages
         NextPageToken = response.NextPageToken,
         Scanned = response.Scanned,
         CompleteSince = ToTime(response.CompleteSince),
+        EvictedUntil = ToTime(response.EvictedUntil),
         Revision = response.Revision,
     };
 

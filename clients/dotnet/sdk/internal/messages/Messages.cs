@@ -14,7 +14,7 @@ internal static partial class Messages
         Retry = ToPolicy(rules.Retry),
         RunTimeout = ToDuration(rules.RunTimeout),
         Limits = rules.Limits is { } limits ? ToLimits(limits) : null,
-        Retention = new V1.RetentionPolicy
+        Retention = (rules.SucceededRetention ?? rules.FailedRetention) is null ? null : new V1.RetentionPolicy
         {
             Succeeded = ToDuration(rules.SucceededRetention),
             Failed = ToDuration(rules.FailedRetention),
@@ -23,6 +23,10 @@ internal static partial class Messages
         Ordering = ToOrdering(rules.RequestedOrdering),
         ResetDeclaredLimits = rules.ResetDeclaredLimits,
         MaxHandlerPause = ToDuration(rules.MaxHandlerPause),
+        Reset =
+        {
+            rules.ResetOmitted ? ["retry", "run_timeout", "limits", "retention", "aging", "max_handler_pause"] : [],
+        },
     };
 
     public static V1.DeclareQueueOrderingRequest? ToOrderingDeclaration(SchedClientOptions options) =>

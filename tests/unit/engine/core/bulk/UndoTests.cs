@@ -498,7 +498,9 @@ public sealed class UndoTests : IDisposable
                 return operation;
             }
 
-            var step = new BulkStep(number, operation.AppliedStepCount + 1, listRuns(operation), default);
+            var marked = Engine.BulkOperations.ListMarked(Namespace, operation.StartCommand.Id, 256);
+            var step = new BulkStep(
+                number, operation.AppliedStepCount + 1, operation.IsSweeping ? marked : listRuns(operation), default);
             Assert.Equal(ResultCode.Done, _cluster.Apply(step).Code);
         }
     }

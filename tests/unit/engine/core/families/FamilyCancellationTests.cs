@@ -5,7 +5,7 @@ using static Sched.Tests.Engine.KeyedEngine;
 
 namespace Sched.Tests.Engine;
 
-/// <summary>The descendants of job 1 are cancelled when it is cancelled, deleted or replaced, or starts over.</summary>
+/// <summary>The descendants of job 1 are cancelled when it is cancelled or deleted, or starts over.</summary>
 public sealed class FamilyCancellationTests : IDisposable
 {
     private const long Root = 1;
@@ -16,7 +16,6 @@ public sealed class FamilyCancellationTests : IDisposable
     {
         Cancel,
         Delete,
-        Replace,
         StartOver,
     }
 
@@ -59,6 +58,17 @@ public sealed class FamilyCancellationTests : IDisposable
         var result = _cluster.RunGroup(other, 1);
         Assert.Equal((ResultCode.Suspended, 1), (result.Code, result.ReturnValue));
         Assert.Equal(RunState.Cancelled, _cluster.GetState(other.Seq));
+    }
+
+    [Theory, MemberData(nameof(Changes))]
+    public void Before_the_first_step_no_waiting_descendant_is_leased(Change change)
+    {
+        var child = _cluster.AwaitChildren(StartRoot(), 2)[0];
+        _cluster.AwaitChildren(_cluster.LeaseJob(child), 2);
+
+        Apply(change);
+
+        Assert.Equal(change == Change.StartOver ? [Root] : [], _cluster.LeaseResumable().Select(each => each.Seq));
     }
 
     [Fact]
@@ -106,7 +116,6 @@ public sealed class FamilyCancellationTests : IDisposable
     {
         Change.Cancel => _cluster.CancelJob(Root),
         Change.Delete => _cluster.DeleteJob(Root),
-        Change.Replace => _cluster.SubmitOne(UniqueJob(UniqueConflict.Replace)),
         _ => _cluster.RequeueJob(Root, startsOver: true),
     }).Code);
 }

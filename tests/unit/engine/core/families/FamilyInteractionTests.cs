@@ -75,7 +75,7 @@ public sealed class FamilyInteractionTests : IDisposable
     }
 
     [Fact]
-    public void A_parent_whose_unique_key_was_taken_is_cancelled_with_its_children_instead_of_waiting()
+    public void A_parent_whose_unique_key_was_taken_waits_for_its_children()
     {
         var lease = _cluster.StartJob(UniqueJob(UniqueConflict.Latest));
         _cluster.RunGroup(lease, 1);
@@ -85,7 +85,7 @@ public sealed class FamilyInteractionTests : IDisposable
         Assert.Equal(ResultCode.Suspended, _cluster.RunGroup(lease, 1).Code);
         _cluster.ApplyAllSteps();
 
-        Assert.Equal((RunState.Cancelled, RunState.Cancelled), (_cluster.GetState(1), _cluster.GetState(child)));
+        _cluster.RunJobs(AckType.Success, child, lease.Seq);
         Assert.Equal([newer], _cluster.LeaseSeqs());
     }
 
@@ -150,8 +150,10 @@ public sealed class FamilyInteractionTests : IDisposable
         Assert.Equal((BatchStage.Done, false), (done.Stage, done.HasFailed));
     }
 
-    [Fact]
-    public void A_schedule_run_that_waits_for_its_children_is_live_and_is_cancelled_with_its_schedule()
+    [Theory]
+    [InlineData(ScheduleChange.Delete, RunState.Ready)]
+    [InlineData(ScheduleChange.DeleteAndCancel, RunState.Cancelled)]
+    public void A_schedule_run_that_waits_for_its_children_is_live_and_has_begun(ScheduleChange change, RunState state)
     {
         var name = "s"u8.ToArray();
         var run = Job("") with { TriggeredScheduleName = name };
@@ -159,10 +161,10 @@ public sealed class FamilyInteractionTests : IDisposable
         var child = _cluster.AwaitChildren(_cluster.StartJob(run), 1)[0];
         Assert.Equal(ResultCode.InvalidState, _cluster.SubmitOne(run).Code);
 
-        _cluster.Apply(new ChangeSchedules(Namespace, [name], ScheduleChange.Delete));
+        _cluster.Apply(new ChangeSchedules(Namespace, [name], change));
         _cluster.ApplyAllSteps();
 
-        Assert.Equal(RunState.Cancelled, _cluster.GetState(child));
+        Assert.Equal(state, _cluster.GetState(child));
     }
 
     [Fact]

@@ -59,6 +59,8 @@ internal sealed class RandomList(int seed, Action<ModelCheckedEngine>? observe =
     {
         var generator = new CommandGenerator(seed, _engine.State);
         var undos = seed >= FirstSeedWithUndos ? new UndoCommands(new Random(seed + 4), _engine.Model) : null;
+        var removals = new RemovalCommands(new Random(seed + 5), _engine.Model);
+        var retries = new RetriedCalls(new Random(seed + 6));
         var commandsLeft = new Random(seed).Next(300, 1_000);
         _engine.FeatureLevel = generator.FeatureLevel;
         Apply(0, generator.Bootstrap());
@@ -70,7 +72,8 @@ internal sealed class RandomList(int seed, Action<ModelCheckedEngine>? observe =
             _engine.FeatureLevel = generator.FeatureLevel;
             commandsLeft -= commands.Length;
             var canUndo = undos is not null && generator.FeatureLevel >= FeatureLevels.Version1;
-            Apply(clockMs, canUndo ? undos!.Vary(commands) : commands);
+            commands = canUndo ? undos!.Vary(commands) : commands;
+            Apply(clockMs, generator.FeatureLevel >= 3 ? retries.Vary(removals.Vary(commands)) : commands);
         }
     }
 

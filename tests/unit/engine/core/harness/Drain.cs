@@ -20,6 +20,7 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
     {
         ExpireSessions();
         EndIndefinitePauses();
+        FinishBulkOperations();
         var sessions = OpenSessions();
         while (engine.State.Runs.Values.Any(run => run.IsLive))
         {
@@ -37,6 +38,17 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
         while (engine.State.Sessions.Count > 0)
         {
             Step(ClockMs, new ExpireSession(engine.State.Sessions.Keys.First(), []));
+        }
+    }
+
+    // Their marks hold jobs until the leader has swept them.
+    private void FinishBulkOperations()
+    {
+        while (engine.Model.Bulk.Running.FirstOrDefault(static each => each.Start.Change.Kind != BulkKind.Undo)
+            is { Number: > 0 } operation)
+        {
+            var marked = engine.Model.Bulk.ListUnswept(operation.Number) ?? [];
+            Step(ClockMs, new BulkStep(operation.Number, operation.NextStep, [.. marked.Take(100)], default));
         }
     }
 

@@ -32,6 +32,8 @@ internal sealed class NearLimitEngine : IDisposable
 
     public WaitTable Waits => State.Waits;
 
+    public AnswerTable Answers => State.Answers;
+
     public long ClockMs { get; set; }
 
     /// <summary>The caller of the next commands.</summary>
@@ -84,6 +86,15 @@ internal sealed class NearLimitEngine : IDisposable
     public long KeySettingsInCluster
     {
         set => SetHidden(State.KeySettings, "_quotaKeyCount", value);
+    }
+
+    public void AddOutcomesToNamespace(long count)
+    {
+        var history = Queues.GetNamespace(1).History;
+        for (; count > 0; count--)
+        {
+            history.CountOutcome(++State.History.LastOutcomeNumber);
+        }
     }
 
     /// <summary>Pads the queue list to the given count with references to the first queue.</summary>

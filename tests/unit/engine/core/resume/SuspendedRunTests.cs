@@ -142,7 +142,7 @@ public sealed class SuspendedRunTests : IDisposable
     }
 
     [Fact]
-    public void A_job_whose_unique_key_was_taken_is_cancelled_instead()
+    public void A_job_cannot_wait_for_the_job_that_waits_for_its_unique_key()
     {
         var job = Job("");
         var rule = new UniqueRule("u"u8.ToArray(), UniqueScope.WhileActive, UniqueConflict.Latest);
@@ -151,9 +151,9 @@ public sealed class SuspendedRunTests : IDisposable
         var lease = _cluster.LeaseResumable()[0];
         _cluster.Submit(job);
 
-        Assert.Equal(ResultCode.Done, Suspend(lease, Second).Code);
+        Assert.Equal(ResultCode.WaitCycle, Suspend(lease, Second).Code);
 
-        AssertFinishedWithoutRemains();
+        _cluster.AckLease(lease, AckType.Success);
         Assert.Equal([2], _cluster.LeaseSeqs());
     }
 

@@ -93,15 +93,13 @@ public sealed class WaitInteractionTests : IDisposable
     }
 
     [Fact]
-    public void A_job_that_replaces_a_suspended_job_does_not_inherit_its_state()
+    public void No_job_replaces_a_suspended_job()
     {
         StartWaits();
 
-        _cluster.Submit(UniqueJob);
+        Assert.Equal(ResultCode.UniqueConflict, _cluster.SubmitOne(UniqueJob).Code);
 
-        Assert.Null(_cluster.FindSavedText(Suspended));
-        Assert.Null(_cluster.FindSavedText(Assert.Single(_cluster.LeaseResumable()).Seq));
-        Assert.Equal([Dependent], _cluster.Engine.Waits.ListWaiters(Targets[0], 10));
+        Assert.NotNull(_cluster.FindSavedText(Suspended));
     }
 
     [Fact]
