@@ -44,6 +44,7 @@ internal static class GuaranteeChecker
         new("durable", Core, "An acknowledged submission", SubmissionRules.Durable),
         new("accounted", Core, "An accepted job exists", LifecycleRules.Accounted),
         new("idempotent", Core, "Resubmitting the same job ID", SubmissionRules.Idempotent),
+        new("first-answer", Core, "A retried call", SubmissionRules.FirstAnswer),
         new("transactional", Core, "A job enqueued in your database transaction", OutboxRules.Transactional),
         new("exclusive-lease", Core, "Only one worker at a time", LeaseRules.ExclusiveLease),
         new("single-success", Core, "Only one success counts", LeaseRules.SingleSuccess),
@@ -55,6 +56,10 @@ internal static class GuaranteeChecker
         new("commit-order", "develop/outbox", "Outbox operations on one unique key", OutboxRules.CommitOrder),
         new("fresh-read", "develop/delayed-jobs", "`GetJob` reflects", ReadRule.Fresh),
         new("changes", "develop/delayed-jobs", "A confirmed cancel", ChangeRule.TakesEffect),
+        new("removal", "develop/delayed-jobs", "A bulk cancel or delete starts", ChangeRule.StartsNothing),
+        new("dead-jobs", "develop/retries", "A dead job can be requeued", AcceptedWorkRules.DeadJobsStay),
+        new("inherited", "develop/retries", "An omitted setting", SettingsRule.Inherited),
+        new("begun", "develop/unique-jobs", "A job that has begun", AcceptedWorkRules.BegunJobsFinish),
         new("liveness", "develop/delayed-jobs", "Every job finishes", LifecycleRules.Liveness),
         new("fixed-delay", Schedules, "Runs with a fixed delay", ScheduleRules.FixedDelay),
         new("restorable", Schedules, "An overwritten or deleted schedule", ScheduleRules.Restorable),
@@ -77,6 +82,8 @@ internal static class GuaranteeChecker
         new("batch-idempotent", "develop/batches", "Adding a job ID", SubmissionRules.BatchIdempotent),
         new("quota", "operate/namespaces", "Job, byte and submission quotas", QuotaRule.SkipsNothing),
         new("deletion", "operate/namespaces", "A queue or namespace", DeletionRule.LeavesNoJob),
+        new("identity", "operate/namespaces", "A new namespace inherits nothing", DeletionRule.InheritsNothing),
+        new("isolation", "operate/namespaces", "A namespace is rejected only", AcceptedWorkRules.Isolated),
     ];
 
     /// <summary>Checks a history that ends with the workload's final reads.</summary>

@@ -81,8 +81,10 @@ internal sealed class Observations
     public bool MayBeAccepted(string batch) => CallsOf<AcceptBatchRequest>().Any(each => each.Request.Name == batch);
 
     /// <summary>Whether the latest read of the cluster's feature level before this time, if any, was below 2.</summary>
-    public bool MayBeAtLevelOne(DateTimeOffset time) =>
-        Array.FindLast(_levels, call => call.End < time)?.Response is Cluster { FeatureLevel: < 2 };
+    public bool MayBeAtLevelOne(DateTimeOffset time) => MayBeBelowLevel(2, time);
+
+    public bool MayBeBelowLevel(int level, DateTimeOffset time) =>
+        (Array.FindLast(_levels, call => call.End < time)?.Response as Cluster)?.FeatureLevel < level;
 
     /// <summary>
     /// A fencing token from which all leases were granted after a time: the first of a job that was submitted later.

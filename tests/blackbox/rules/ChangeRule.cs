@@ -17,6 +17,17 @@ internal static class ChangeRule
             .Concat(FindUnrequested(job))
         select new Finding(message, job);
 
+    /// <summary>A dependent must not run if only its own bulk removal can have ended its dependency.</summary>
+    public static IEnumerable<Finding> StartsNothing(Observations seen) =>
+        from job in seen.Jobs
+        where job is { Runs.Count: > 0, Changes: [{ IsBulk: true, Kind: ChangeKind.Cancel or ChangeKind.Delete }] }
+        let removal = job.Changes[0]
+        from target in job.Spec.After?.Jobs.Select(seen.Find) ?? []
+        where target is { Spec: { After: null, Unique: null, Batch: "" }, Final.State: JobState.Cancelled }
+            && target.Changes is [var only] && only.Call == removal.Call && target.Runs.Count == 0
+            && target.Spec.Delay?.Equals(JobGenerator.FarDelay) == true && job.Accepted < removal.Start
+        select new Finding($"The removal of {target.Id} started {job.Id}, which it had selected too.", target, job);
+
     /// <summary>Whether a job is finished at the last read, and had no lease after a time.</summary>
     private static bool IsStoppedBy(DateTimeOffset time, JobHistory job, Observations seen) =>
         !job.IsUnfinished && !job.AllTokens.Any(token => seen.WasLeasedAfter(time, job, token));

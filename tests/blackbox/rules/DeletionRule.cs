@@ -13,6 +13,14 @@ internal static class DeletionRule
         select new Finding(
             $"The namespace {calls.Key} {message}", calls.Select(static call => (call.Start, call.Describe()))));
 
+    public static IEnumerable<Finding> InheritsNothing(Observations seen) =>
+        from list in seen.CallsOf<ListAuditRequest>()
+        from audited in (list.Call.Response as ListAuditResponse)?.Events ?? []
+        where audited.Action == AuditAction.DeleteNamespace
+        select new Finding(
+            $"The namespace {list.Request.Namespace} shows the audit events of a deleted one.",
+            [(list.Call.Start, list.Call.Describe())]);
+
     private static IEnumerable<Finding> CheckQueues(Observations seen) =>
         from delete in seen.CallsOf<DeleteQueueRequest>()
         where delete.Call.Response is Deletion { IsDone: true }

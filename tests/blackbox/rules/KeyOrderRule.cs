@@ -58,11 +58,14 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
             return false;
         }
 
-        var comparesDue = !second.Changes.Exists(static change => change.Kind == ChangeKind.Reschedule)
-            && !first.Final!.Deleted && !second.Final!.Deleted
-            && !seen.Clocks.MayReorder(
-                first.Final.SubmittedAt, first.Final.Spec.Due, second.Final.SubmittedAt, second.Final.Spec.Due);
-        var isNoLater = IsImmediate(first) || (comparesDue && first.Spec.Due?.Equals(second.Spec.Due) == true);
+        var hasDue = !second.Changes.Exists(static change => change.Kind == ChangeKind.Reschedule)
+            && !first.Final!.Deleted && !second.Final!.Deleted;
+        var comparesDue = hasDue && !seen.Clocks.MayReorder(
+            first.Final!.SubmittedAt, first.Final.Spec.Due, second.Final!.SubmittedAt, second.Final.Spec.Due);
+
+        // Jobs of one log entry meet every clock error together.
+        var isNoLater = IsImmediate(first) || (first.Spec.Due?.Equals(second.Spec.Due) == true
+            && (comparesDue || (hasDue && RevisionOf(first) > 0 && RevisionOf(first) == RevisionOf(second))));
         return (isNoLater && WasSubmittedBefore(first, second))
             || (comparesDue && ReportedDueOf(first) < ReportedDueOf(second));
     }
@@ -75,6 +78,9 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     private bool MayLeave(JobHistory job) => job.Moves.Any(move => move.MayBeForced && move.Queue != queue);
 
     private bool StaysInQueue(JobHistory job) => job.Spec.Queue == queue && !MayLeave(job);
+
+    private static long RevisionOf(JobHistory job) =>
+        job.Submissions is [{ Result.Submitted: { Duplicate: false } created }, ..] ? created.Revision : 0;
 
     private static bool IsImmediate(JobHistory job) => job.Spec.WhenCase == JobSpec.WhenOneofCase.None;
 

@@ -21,6 +21,18 @@ internal static class SubmissionRules
             where member.Accepted < read.Call.Start && member.FinalRead!.Start > read.Call.End
             select new Finding($"The batch {read.Request.Name} expired before its job {member.Id}.", member));
 
+    // A dependent has no place in its call's order.
+    public static IEnumerable<Finding> FirstAnswer(Observations seen) =>
+        from job in seen.Jobs
+        where job is { Submissions: [_], Spec: { Key.Length: > 0, After: null }, Final.SubmittedAt: not null }
+        where !seen.MayBeBelowLevel(3, job.Submissions[0].Call.Start)
+        orderby job.Submissions[0].Index
+        group job by (job.Submissions[0].Call, job.Spec.Queue, job.Spec.Key) into line
+        from pair in line.Zip(line.Skip(1))
+        let times = (First: pair.First.Final!.SubmittedAt, Second: pair.Second.Final!.SubmittedAt)
+        where times.First > times.Second && !seen.Clocks.MayReorder(times.First, times.Second)
+        select new Finding($"{pair.First.Id} was created after a later job of its call.", pair.First, pair.Second);
+
     private static IEnumerable<Finding> FindSecondJob(JobHistory job)
     {
         var created = job.Submissions.Count(static each => each.Result?.Submitted is { Duplicate: false });

@@ -18,6 +18,7 @@ internal sealed class DeletionActor(Application app, JobGenerator generator)
         DeleteNamespaceRequest delete => delete.Name,
         SubmitJobsRequest submit => submit.Namespace,
         GetJobRequest get => get.Namespace,
+        ListAuditRequest list => list.Namespace,
         _ => "",
     } is var name && name.StartsWith(Prefix, StringComparison.Ordinal) ? name : null;
 
@@ -60,6 +61,7 @@ internal sealed class DeletionActor(Application app, JobGenerator generator)
         // A new namespace with the same name starts empty.
         await app.RetryAsync(put);
         await app.RetryAsync(read);
+        await app.RetryAsync(new ListAuditRequest { Namespace = name });
     }
 
     private async Task DeleteAsync(IMessage request)

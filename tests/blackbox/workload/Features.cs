@@ -57,4 +57,16 @@ internal enum Feature
 
     ForcedMoves,
     StartOvers,
+
+    /// <summary>Bulk removals select a job with its dependents. From here on, level 3 is required.</summary>
+    Chains,
+
+    /// <summary>Jobs and queue puts omit some retry settings.</summary>
+    PartialSettings,
+
+    /// <summary>The first job of a call has a unique key that is about to become free.</summary>
+    ContestedKeys,
+
+    /// <summary>An ordered key is paused, so that its ready jobs meet the faults.</summary>
+    HeldLines,
 }

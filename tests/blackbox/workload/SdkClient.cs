@@ -33,7 +33,8 @@ internal sealed class SdkClient(string name, SchedClientOptions options) : IClie
         {
             var response = request switch
             {
-                V1.SubmitJobsRequest submit => await SubmitAsync(submit),
+                V1.SubmitJobsRequest submit when DeletionActor.ScratchNamespaceOf(submit) is null =>
+                    await SubmitAsync(submit),
                 V1.RequeueJobsRequest requeue => ResponseOf(
                     await _client.RequeueManyAsync(requeue.Ids, requeue.AllowDuplicateRun, requeue.StartOver)),
                 V1.RescheduleJobsRequest change =>
@@ -82,7 +83,7 @@ internal sealed class SdkClient(string name, SchedClientOptions options) : IClie
         JobRequest[] jobs = [.. submit.Jobs.Select(static job => JobRequest.FromJson(JsonOf(job)))];
         if (jobs is not [var only])
         {
-            var results = await _client.SubmitManyAsync(jobs);
+            var results = await _client.TrySubmitManyAsync(jobs);
             return new() { Results = { results.Select(static result => ResultOf(result.Job, result.Error)) } };
         }
 

@@ -70,9 +70,12 @@ internal sealed class Workload
             _keys?.RunAsync() ?? Task.CompletedTask,
             _pings?.RunAsync() ?? Task.CompletedTask,
             _app.Outboxes.Count > 0 ? new OutboxActor(_app, _generator).RunAsync() : Task.CompletedTask,
-            RunAsync(Feature.BulkOperations, new BulkActor(_app, _jobs).RunAsync),
+            RunAsync(Feature.BulkOperations, new BulkActor(_app, _jobs, _generator).RunAsync),
             RunAsync(Feature.ScheduleSets, new ScheduleSetActor(_app, _generator).RunAsync),
             RunAsync(Feature.Deletions, new DeletionActor(_app, _generator).RunAsync),
+            RunAsync(Feature.PartialSettings, new SettingsActor(_app, _generator).RunAsync),
+            RunAsync(Feature.ContestedKeys, new OrderActor(_app, _generator).ContestKeysAsync),
+            RunAsync(Feature.HeldLines, new OrderActor(_app, _generator).HoldLineAsync),
         ]);
         _pings = null;
 
