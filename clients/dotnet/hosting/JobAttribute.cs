@@ -30,7 +30,7 @@ public sealed class JobAttribute(string? type = null) : Attribute
 
     /// <summary>
     /// The maximum number of attempts, including the first, from 1 to 1,000. Use 1 for no retries. Default: the queue's
-    /// retry policy, or 12 if <see cref="RetryDelays"/> is set.
+    /// attempts.
     /// </summary>
     public int MaxAttempts
     {
@@ -43,8 +43,7 @@ public sealed class JobAttribute(string? type = null) : Attribute
 
     /// <summary>
     /// The delays between attempts, up to 16 values of 1 ms to 30 days, such as <c>5s 1m 10m</c>. The last delay
-    /// repeats. Default: the queue's retry policy, or the default delays of <see cref="Sdk.RetryPolicy"/> if
-    /// <see cref="MaxAttempts"/> is set.
+    /// repeats. Default: the queue's delays.
     /// </summary>
     public string? RetryDelays { get; init; }
 

@@ -57,7 +57,7 @@ const STORED = {
 // These values exclude others in OPTIONS. The default queue must not be replaced by a predecessor's queue.
 const CASES: [JobOptions, Json][] = [
   [OPTIONS, STORED],
-  [{ retryDelays: ["2h", 3_600_000] }, { queue: "default", retry: { max_attempts: 12, delays: ["2h", "1h"] } }],
+  [{ retryDelays: ["2h", 3_600_000] }, { queue: "default", retry: { delays: ["2h", "1h"] } }],
   [{ delivery: "AT_MOST_ONCE" }, { delivery: "AT_MOST_ONCE" }],
 ];
 

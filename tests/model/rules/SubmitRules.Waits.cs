@@ -26,8 +26,8 @@ internal sealed partial class SubmitRules
         batch is not null && state.FeatureLevel >= 3 && state.Waits.IsAwaited(batch.AsTarget)
         && state.Keys.HolderOf(space.Name, spec.Spec.Unique) is { } last
         && RejectionOf(spec.Spec.Unique!, last) is null
-        && (last.HasBegun ? last : state.Keys.AwaitedBy(last)) is
-            { Spec.Spec.Unique.Scope: UniqueScope.WhileActive } holder
+        && (last.HasBegun ? last : state.Keys.AwaitedBy(last)) is { } holder
+        && holder.Spec.Spec.Unique!.Scope == UniqueScope.WhileActive
         && (holder.HasChildren || holder.Suspension is { HasEnded: false });
 
     // A dependent cannot take a unique key from a job that it may depend on, even indirectly.

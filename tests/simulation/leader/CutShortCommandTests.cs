@@ -28,7 +28,8 @@ public sealed class CutShortCommandTests : IDisposable
 
     private readonly FaultFreeLeader _leader = new(
         level: FeatureLevels.MaxSupported,
-        nextBulkStep: static view => Task.FromResult(new BulkStep(view.Number, 1, Seqs, default)));
+        nextBulkStep: static view =>
+            Task.FromResult(new BulkStep(view.Number, view.AppliedStepCount + 1, Seqs, default)));
 
     private readonly List<AppliedEntry> _entries = [];
 
@@ -130,7 +131,9 @@ public sealed class CutShortCommandTests : IDisposable
                where pair.First is BulkStep
                select pair.Second.ReturnValue,
         ];
-        Assert.Equal((4, Count), (changed.Length, changed.Sum()));
+
+        // Four steps mark the jobs, and four sweep them.
+        Assert.Equal((8, Count), (changed.Length, changed.Sum()));
         Assert.Empty(_leader.Read(static engine => engine.BulkOperations.ListRunning()));
     }
 

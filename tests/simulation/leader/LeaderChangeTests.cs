@@ -8,17 +8,19 @@ public sealed class LeaderChangeTests
 {
     private const string Namespace = "default";
 
-    [Fact]
-    public void A_bulk_operation_continues_and_changes_each_job_once()
+    [Theory]
+    [InlineData(5)]
+    [InlineData(25)]
+    public void A_bulk_operation_continues_and_changes_each_job_once(int stepsBeforeChange)
     {
         const int Jobs = 20;
         using var cluster = new FaultFreeLeader(nextBulkStep: static bulk => Task.FromResult(new BulkStep(
-            bulk.Number, bulk.AppliedStepCount + 1, [bulk.AppliedStepCount + 1],
+            bulk.Number, bulk.AppliedStepCount + 1, [(bulk.AppliedStepCount % Jobs) + 1],
             bulk.AppliedStepCount + 1 == Jobs ? default : new byte[] { 1 })));
         cluster.Run(() => cluster.SubmitAsync(Namespace, "q", Jobs));
         cluster.Run(() => cluster.Runtime.ProposeAsync("test", new StartBulkOperation(
             Namespace, "all", new BulkAction(BulkKind.Cancel), new BulkScope("", 0, IsFailedOnly: false), default)));
-        while (Operation().AppliedStepCount < 5)
+        while (Operation().AppliedStepCount < stepsBeforeChange)
         {
             cluster.RunEvents(1);
         }

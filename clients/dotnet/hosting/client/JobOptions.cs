@@ -46,8 +46,7 @@ public sealed record JobOptions
     public int? Priority { get; init; }
 
     /// <summary>
-    /// The number of attempts, including the first, 1 to 1,000. Without any retry option, here or in the attribute, the
-    /// queue's retry policy applies. Otherwise the default is 12.
+    /// The number of attempts, including the first, 1 to 1,000. Default: the attribute's, or else the queue's.
     /// </summary>
     public int? MaxAttempts { get; init; }
 

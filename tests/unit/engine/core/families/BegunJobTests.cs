@@ -47,15 +47,17 @@ public sealed class BegunJobTests : IDisposable
     {
         var name = "b"u8.ToArray();
         var batch = _cluster.Apply(new OpenBatch(Namespace, new NewJob { Id = name })).ReturnValue;
-        _cluster.Submit(Job("") with { BatchName = name, DueMs = 60_000 });
+        _cluster.Submit(Job("") with { Id = "b/1"u8.ToArray(), BatchName = name, DueMs = 60_000 });
         _cluster.Apply(new CloseBatch(Namespace, "b"));
         var child = JobWith(new JobSpec { After = new byte[1] }) with
         {
             Dependencies = new([new WaitTarget(batch, IsBatch: true)], WaitKind.WaitOnFailure),
         };
-        _cluster.AwaitChildren(_cluster.StartJob(UniqueJob(UniqueConflict.Latest)), child);
+        var parent = _cluster.StartJob(UniqueJob(UniqueConflict.Latest));
+        _cluster.AwaitChildren(Group(parent, 1) with { QuotaBytes = 1 << 14 }, child);
 
-        var member = _cluster.SubmitOne(UniqueJob(UniqueConflict.Latest) with { BatchName = name });
+        var member = _cluster.SubmitOne(
+            UniqueJob(UniqueConflict.Latest) with { Id = "b/2"u8.ToArray(), BatchName = name });
 
         Assert.Equal(ResultCode.WaitCycle, member.Code);
     }
