@@ -171,7 +171,7 @@ internal sealed class RunFactory(
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
         }
 
-        var isOrdered = ready.HasOrderedKey(in ticket);
+        var isOrdered = ready.JoinsLineWhenDue(in ticket);
         if (entry.RequestTimeMs > entry.ClockMs
             || (isOrdered && !isHeld
                 && runs.TimingWheel.Time < entry.ClockMs && runs.TimingWheel.NextDue <= entry.ClockMs))
@@ -200,8 +200,7 @@ internal sealed class RunFactory(
             ready.AddRun(queue, ticket);
         }
 
-        var isParked = isHeld || (claim.MustWaitForHolder && !ready.CanWaitInLine(in ticket));
-        var state = isParked ? RunState.Scheduled : RunState.Ready;
+        var state = isHeld || (claim.MustWaitForHolder && !isOrdered) ? RunState.Scheduled : RunState.Ready;
         return new ItemResult(ResultCode.Done, job.Seq, state, DueMs: job.DueMs);
     }
 

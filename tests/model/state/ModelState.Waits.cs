@@ -71,6 +71,7 @@ internal sealed partial class ModelState
     /// </summary>
     public bool PassesThroughWheel(ModelRun run, RunState actual) =>
         run.Queue.Order.AppliesTo(run) && WheelTimeMs < ClockMs
+        && (Keys.AwaitedBy(run) is not { } older || WaitsInLine(run, older))
         && (actual == RunState.Scheduled || Runs.Values.Any(other => other.Queue == run.Queue
             && other is { State: RunState.Scheduled, MayBeReady: false } && other.Key == run.Key
             && other.WaitsUntilMs <= ClockMs));

@@ -26,11 +26,11 @@ internal sealed partial class ReadyRuns
         !ticket.IsPlain && queues[ticket.Queue].Ordering != KeyOrdering.None && GetKeyHash(ticket.Seq) != 0;
 
     /// <summary>
-    /// Whether a run waits for the older run with its unique key in its own line, instead of being parked. It must not
+    /// Whether a run has an ordered key, and even waits in its line for an older run with its unique key. It must not
     /// get ahead of that run, or of its children, because they could then never start.
     /// </summary>
-    public bool CanWaitInLine(in Ticket ticket) => HasOrderedKey(in ticket)
-        && !(runs.KeyTakeovers.TryFindByNewerRun(ticket.Seq, out var takeover)
+    public bool JoinsLineWhenDue(in Ticket ticket) => HasOrderedKey(in ticket)
+        && !(runs.KeyTakeovers.TryFindByNewerRun(ticket.Seq, out var takeover) && takeover.NewerMustWait
             && savedStates.HasBegun(takeover.OlderRunSeq)
             && !(PeekOrderedKey(GetKeyHash(ticket.Seq)) is { HasHeadStarted: true } line
                 && line.HeadSeq == takeover.OlderRunSeq));

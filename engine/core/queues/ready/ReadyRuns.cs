@@ -37,7 +37,7 @@ internal sealed partial class ReadyRuns(
             return;
         }
 
-        if (!ticket.IsPlain && runs.KeyTakeovers.MustWaitForOlderRun(ticket.Seq) && !CanWaitInLine(in ticket))
+        if (!ticket.IsPlain && runs.KeyTakeovers.MustWaitForOlderRun(ticket.Seq) && !JoinsLineWhenDue(in ticket))
         {
             Park(queue, in ticket);
             return;
@@ -77,7 +77,7 @@ internal sealed partial class ReadyRuns(
     /// <summary>
     /// Whether a due run is parked in the timing wheel with the maximum due time. It waits for its dependencies, its
     /// children, capacity, or an older run with the same unique key. For the last case, see
-    /// <see cref="CanWaitInLine"/>.
+    /// <see cref="JoinsLineWhenDue"/>.
     /// </summary>
     public static bool IsParked(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.MaxDue;
 
