@@ -33,8 +33,11 @@ internal static class QueuePatch
     public static PutQueueRequest Apply(PutQueueRequest put, QueueView? queue)
     {
         var whole = queue is { } known ? ReadSettings(in known) : new PutQueueRequest();
+
+        // A group that is empty only because it resets one of its fields keeps the others.
         var emptyGroups = Groups.Where(name => FindField(name).Accessor.GetValue(put) is IMessage group
-            && group.CalculateSize() == 0);
+            && group.CalculateSize() == 0
+            && !put.Reset.Any(path => path.StartsWith($"{name}.", StringComparison.Ordinal)));
         foreach (var path in put.ResetDeclaredLimits ? Settings : put.Reset.Concat(emptyGroups))
         {
             var names = path.Split('.');

@@ -61,7 +61,7 @@ public sealed class AuditTests
         await api.PutAsync(new PutNamespaceRequest { Name = "shop", CreateQueues = false });
         await api.PutAsync(new PutQueueRequest { Namespace = "shop", Name = "a" });
         await api.PutAsync(new PutQueueRequest { Name = "b", RunTimeout = new() { Seconds = 60 } });
-        await api.PutAsync(new PutQueueRequest { Name = "b" });
+        await api.PutAsync(new PutQueueRequest { Name = "b", Reset = { "run_timeout" } });
 
         async Task<int> CountAsync(ListAuditRequest request) => (await api.ListAuditAsync(request)).Events.Count;
         Assert.Equal(4, await CountAsync(new ListAuditRequest { Caller = "127.0.0" }));

@@ -118,7 +118,12 @@ public sealed class JobBatch
         var (added, duplicates) = (0L, 0L);
         foreach (var some in jobs.Chunk(Together))
         {
-            var results = await _client.SubmitManyAsync(some, token);
+            var results = await _client.TrySubmitManyAsync(some, token);
+            if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } error)
+            {
+                throw error;
+            }
+
             var known = results.Count(static result => result.Job is { IsDuplicate: true } or { IsExisting: true });
             (added, duplicates) = (added + some.Length - known, duplicates + known);
         }

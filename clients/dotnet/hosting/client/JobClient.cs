@@ -23,8 +23,8 @@ internal sealed class JobClient(
     {
         JobRequest[] jobs = [.. messages.Select(each => factory.For(typeof(T), each, options(each)))];
         await WaitForNodeAsync(cancellationToken);
-        var results = await client.SubmitManyAsync(jobs, cancellationToken);
-        return [.. results.Select(result => new JobHandle(client, result.Job!))];
+        var results = await client.TrySubmitManyAsync(jobs, cancellationToken);
+        return [.. results.Select(result => new JobHandle(client, result.Job ?? throw result.Error!))];
     }
 
     public async Task<JobHandle> SetByUniqueKeyAsync<T>(

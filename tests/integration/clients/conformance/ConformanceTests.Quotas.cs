@@ -74,7 +74,7 @@ public sealed partial class ConformanceTests
         // Returns true if the quota has rejected a job.
         async Task<bool> FillAsync()
         {
-            var results = await producer.SubmitManyAsync([.. Enumerable.Repeat(request, 10)], Stop);
+            var results = await producer.TrySubmitManyAsync([.. Enumerable.Repeat(request, 10)], Stop);
             var errors = results.Select(static result => result.Error).OfType<SchedException>().ToList();
             accepted.AddRange(results.Where(static result => result.Error is null).Select(static result => result.Id));
             Assert.All(errors, static error => Assert.Equal(ErrorReasons.QuotaExceeded, error.Reason));

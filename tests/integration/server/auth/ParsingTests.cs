@@ -32,8 +32,10 @@ public sealed class ParsingTests(AuthCluster cluster) : IClassFixture<AuthCluste
     {
         var token = await cluster.TokenAsync($"trees-{start.Length}", Role.Submit);
 
-        Assert.Equal(
-            HttpStatusCode.TooManyRequests, await PostAsync(token, "/v1/jobs:submit", start + FollowUpTrees()));
+        using var http = new HttpClient { BaseAddress = cluster.Pages[0] };
+        var reason = await new JsonApi(http, token).ReasonAsync("POST /v1/jobs:submit", start + FollowUpTrees());
+
+        Assert.Equal("REQUEST_TOO_LARGE", reason);
     }
 
     [Fact]
@@ -52,7 +54,7 @@ public sealed class ParsingTests(AuthCluster cluster) : IClassFixture<AuthCluste
         var token = await cluster.TokenAsync("groups", Role.Submit);
         byte[] groups = [.. Enumerable.Range(0, 1_000_000).Select(static i => (byte)(0x0B + (i % 2)))];
 
-        Assert.Equal("OVERLOADED", await CallAsync(token, "JobService", "SubmitJob", groups));
+        Assert.Equal("REQUEST_TOO_LARGE", await CallAsync(token, "JobService", "SubmitJob", groups));
     }
 
     [Fact]

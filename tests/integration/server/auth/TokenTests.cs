@@ -48,7 +48,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
         }
 
         Assert.All(
-            await other.SubmitManyAsync([job, job with { Id = "b" }], Stop),
+            await other.TrySubmitManyAsync([job, job with { Id = "b" }], Stop),
             static result => Assert.Equal(ErrorReasons.BatchNotFound, result.Error?.Reason));
 
         Assert.Equal(

@@ -26,6 +26,7 @@ public sealed class OmittedSettingTests : IAsyncLifetime
     [InlineData("{'limits': {'max_concurrency_per_key': 2}}", "1 1h 7 1m")]
     [InlineData("{'retry': {'max_age': '2h'}}", "1 2h 7 1m")]
     [InlineData("{'retry': {'max_age': null}}", "1  7 1m")]
+    [InlineData("{'limits': {'rate': null}}", "1 1h 7 1m")]
     [InlineData("{'limits': {}}", "1 1h  1m")]
     [InlineData("{'limits': {'max_concurrency': 0}}", "1 1h  1m")]
     [InlineData("{'aging': null}", "1 1h 7 ")]
@@ -47,7 +48,7 @@ public sealed class OmittedSettingTests : IAsyncLifetime
         const string Job = "{'id': 'j', 'type': 't', 'queue': 'q', 'retry': {'delays': ['1s']}}";
         await _node.App.MustAsync("POST /v1/jobs", Job);
 
-        await _node.WorkAsync("q", "{'retry': {'error': 'no'}}");
+        await _node.WorkAsync("q", "{'retry': 'no'}");
 
         Assert.Equal(V1.JobState.Dead, (await _node.GetAsync("j")).State);
         Assert.True((bool)(await _node.App.MustAsync("POST /v1/jobs", Job))["duplicate"]!);
@@ -62,7 +63,7 @@ public sealed class OmittedSettingTests : IAsyncLifetime
             async () => (await _node.GetAsync("j")).State == V1.JobState.Cancelled, "the job is cancelled");
         await Admin.MustAsync("DELETE /v1/queues/q");
 
-        await Admin.MustAsync("POST /v1/bulk-operations", "{'id': 'u', 'undo': {'id': 'c'}}");
+        await Admin.MustAsync("POST /v1/bulk-operations", "{'id': 'u', 'undo': {'operation': 'c'}}");
         await Eventually.HoldsAsync(
             async () => (await _node.GetAsync("j")).State == V1.JobState.Scheduled, "the job is restored");
 
