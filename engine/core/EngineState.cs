@@ -26,7 +26,7 @@ internal sealed class EngineState : IDisposable
         ReferenceReserve = new ReservePool(Context, FamilyLimit.WaitReferences, Waits.CountUsage);
         Families = new FamilyTable(Context, Runs, Pins, Waits, SavedStates, Claims, Precedence);
         Marks = new BulkMarks(Context);
-        ReadyRuns = new ReadyRuns(Context, ChunkPool, Runs, Queues, KeySettings, Waits, SavedStates, Families, Marks);
+        ReadyRuns = new ReadyRuns(Context, ChunkPool, Runs, Queues, KeySettings, Waits, SavedStates);
         Leases = new LeaseTable(Context, Records, ChunkPool, Runs, Queues, ReadyRuns);
         Batches = new BatchTable(Context, Queues, Waits);
         BulkOperations = new BulkTable(Context, Queues, Marks);

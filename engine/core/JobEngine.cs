@@ -37,7 +37,7 @@ public sealed partial class JobEngine : IDisposable
         var (families, claims, precedence) = (state.Families, state.Claims, state.Precedence);
         var (schedules, scheduleRuns, changeLog) = (state.Schedules, state.ScheduleRuns, state.ScheduleChanges);
 
-        var (transitions, lookup) = (CreateTransitions(state), CreateLookup(state));
+        var (transitions, lookup, skipped) = (CreateTransitions(state), CreateLookup(state), CreateSkippedRuns(state));
         _prefetcher = new RecordPrefetcher(entry, reads, runs, queues, leases, history);
         var uniqueKeys = new UniqueKeys(entry, reads, runs, savedStates, lookup);
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, batches, transitions);
@@ -46,9 +46,7 @@ public sealed partial class JobEngine : IDisposable
         _admission = new AdmissionHandler(
             entry, runs, queues, waits, savedStates, claims, precedence, state.StateReserve, state.ReferenceReserve,
             transitions);
-        QueueCommands = new QueueCommands(
-            entry, queues, ready, bulk, state.AppBuilds, batches, state.Tokens, state.Settings, keySettings, waits,
-            families, state.Undo);
+        QueueCommands = CreateQueueCommands(state);
         JobMutationHandler = new JobMutationHandler(
             entry, runs, queues, ready, history, batches, keyVersions, waits, savedStates, families, transitions,
             lookup, uniqueKeys, scheduleRuns, state.Undo);
@@ -64,7 +62,7 @@ public sealed partial class JobEngine : IDisposable
             firing);
         OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, state.TimeZones);
         CalendarHandler = new CalendarHandler(entry, queues, schedules);
-        GrantHandler = new GrantHandler(entry, runs, queues, ready, leases, transitions);
+        GrantHandler = new GrantHandler(entry, runs, queues, ready, skipped, leases, transitions);
         AckHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
         LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, savedStates, transitions, lookup);
         SaveHandler = new SaveHandler(
@@ -73,20 +71,21 @@ public sealed partial class JobEngine : IDisposable
         ChildrenHandler =
             new ChildrenHandler(runs, queues, savedStates, families, claims, _admission, transitions, lookup);
         ChildStepHandler = new ChildStepHandler(entry, families, JobMutationHandler);
-        KeySettingsHandler = new KeySettingsHandler(entry, runs, queues, ready, keyVersions, keySettings);
+        KeySettingsHandler = new KeySettingsHandler(entry, runs, queues, ready.LimitUpdater, keyVersions, keySettings);
         TimeAdvanceHandler = CreateTimeAdvanceHandler(firing, transitions);
 
         Clock = new ClockQueries(entry, runs);
         DueRunQueries = new DueQueries(runs, queues, schedules, TimeAdvanceHandler);
         Namespaces = new NamespaceQueries(entry, queues, keyVersions, state.Answers);
-        Queues = new QueueQueries(entry, queues, ready);
+        Queues = new QueueQueries(entry, queues);
+        (Ready, Backlogs) = (new ReadyQueries(runs, queues, ready), new BacklogQueries(entry, runs, queues, ready));
         Keys = new KeyQueries(runs, queues, ready, keySettings);
         Runs = new RunQueries(store, runs, lookup);
         History = new HistoryQueries(entry, history);
         SavedStates = new SavedStateQueries(savedStates);
         Families = new FamilyQueries(entry, runs, savedStates, families, lookup);
         Capacity = new CapacityQueries(claims, precedence, _admission);
-        Sessions = new SessionQueries(entry, queues, ready, leases);
+        Sessions = new SessionQueries(entry, queues, skipped, leases);
         Schedules = new ScheduleQueries(state, ScheduleHandler);
         SchedulePlanning = new PlanningQueries(schedules, state.TimeZones);
         Calendars = new CalendarQueries(schedules.Calendars, CalendarHandler);
@@ -101,6 +100,8 @@ public sealed partial class JobEngine : IDisposable
     public DueQueries DueRunQueries { get; }
     public NamespaceQueries Namespaces { get; }
     public QueueQueries Queues { get; }
+    public ReadyQueries Ready { get; }
+    public BacklogQueries Backlogs { get; }
     public KeyQueries Keys { get; }
     public RunQueries Runs { get; }
     public HistoryQueries History { get; }
@@ -255,6 +256,14 @@ public sealed partial class JobEngine : IDisposable
         state.Context, state.Records, state.Runs, state.Queues, state.ReadyRuns, state.Leases, state.History,
         state.ScheduleRuns, state.Batches, state.KeySettings, state.Waits, state.SavedStates, state.Claims);
 
+    private static SkippedRuns CreateSkippedRuns(EngineState state) => new(
+        state.Context, state.ChunkPool, state.Runs, state.Queues, state.SavedStates, state.Families, state.Marks,
+        state.ReadyRuns);
+
+    private static QueueCommands CreateQueueCommands(EngineState state) => new(
+        state.Context, state.Queues, state.ReadyRuns.LimitUpdater, state.BulkOperations, state.AppBuilds, state.Batches,
+        state.Tokens, state.Settings, state.KeySettings, state.Waits, state.Families, state.Undo);
+
     private static RunLookup CreateLookup(EngineState state) => new(
         state.Context, state.Records, state.Runs, state.Leases, state.History, state.ClockRewinder, state.Batches,
         state.Waits, state.SavedStates, state.Claims);
@@ -277,7 +286,7 @@ public sealed partial class JobEngine : IDisposable
         var (runs, queues, ready, schedules) = (State.Runs, State.Queues, State.ReadyRuns, State.Schedules);
         ITimedPart[] parts =
         [
-            ready, firing, transitions, LeaseExpiryHandler, KeySettingsHandler, new ReadyRuns.QueueLimitScan(ready),
+            ready.Throttles, firing, transitions, LeaseExpiryHandler, KeySettingsHandler, ready.LimitUpdater,
             CalendarHandler, _waitHandler, ChildrenHandler, _admission,
         ];
         Action[] cleanups =

@@ -171,7 +171,7 @@ internal sealed class JobMessageBuilder(Replica node)
         (message.Worker, message.WorkerVersion) = await FindWorkerAsync(
             node, run.State == RunState.Leased ? run.SessionNumber : 0);
         var blocker = run.State == RunState.Ready
-            ? node.Host.Read(engine => engine.Queues.GetRunBlocker(job.Seq, run.QueueNumber))
+            ? node.Host.Read(engine => engine.Backlogs.GetRunBlocker(job.Seq, run.QueueNumber))
             : default;
         if (run.State != RunState.Leased)
         {

@@ -85,7 +85,7 @@ internal sealed class JobWaitReason(Replica node)
     private string ExplainReady(Job job, long seq, uint queue, RelativeTimes times)
     {
         var (blocker, limits, queuePauses, key) = node.Host.Read(engine => (
-            engine.Queues.GetRunBlocker(seq, queue), engine.Queues.GetView(queue).Limits,
+            engine.Backlogs.GetRunBlocker(seq, queue), engine.Queues.GetView(queue).Limits,
             engine.Keys.GetQueuePauses(queue), engine.Keys.Get(queue, job.Spec.Key)));
         var reason = new QueueWaitReason(job.Namespace, job.Spec.Queue, times, queuePauses);
         return reason.ExplainBlockedQueue(in blocker, limits.WholeQueue)
@@ -120,7 +120,7 @@ internal sealed class JobWaitReason(Replica node)
     private string DescribeJobsAhead(long seq, uint queue)
     {
         var first = new long[MaxJobsAheadCounted];
-        var count = node.Host.Read(engine => engine.Queues.PeekReadyRuns(queue, first, long.MaxValue));
+        var count = node.Host.Read(engine => engine.Ready.PeekReadyRuns(queue, first, long.MaxValue));
         var ahead = Array.IndexOf(first, seq, 0, count);
         return ahead switch
         {

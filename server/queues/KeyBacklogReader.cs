@@ -50,14 +50,14 @@ internal sealed class KeyBacklogReader(Replica node)
             epochUnixMs,
             QueueWorkerCounts.CountForAllQueues(node),
             PrefetchedJobs.CountIdleLeasesBy(
-                node, static (engine, lease) => engine.Queues.GetFairnessKeyNumber(lease.Run.Seq)));
+                node, static (engine, lease) => engine.Backlogs.GetFairnessKeyNumber(lease.Run.Seq)));
 
         // A key that is removed and added again during the scan can be seen twice.
         var keys = largest.UnorderedItems.Select(static item => item.Element).DistinctBy(static key => key.KeyHash);
         var described = new List<KeyBacklog>();
         foreach (var key in keys)
         {
-            var head = node.Host.Read(engine => engine.Queues.FindOldestRunOfKey(key));
+            var head = node.Host.Read(engine => engine.Backlogs.FindOldestRunOfKey(key));
             response.IsSample |= head.IsBeyondScanLimit && request.Key.Length == 0;
             described.Add(await BuildKeyBacklogAsync(key, head, request.Key, context));
         }
@@ -118,7 +118,7 @@ internal sealed class KeyBacklogReader(Replica node)
         foreach (var key in keys)
         {
             names.Add(GetKeyName(
-                await ReadHeadJobAsync(node.Host.Read(engine => engine.Queues.FindOldestRunOfKey(key)))));
+                await ReadHeadJobAsync(node.Host.Read(engine => engine.Backlogs.FindOldestRunOfKey(key)))));
         }
 
         return [.. names.Where(static name => name.Length > 0)];
@@ -132,7 +132,7 @@ internal sealed class KeyBacklogReader(Replica node)
         for (var step = 0; step < MaxScanSteps; step++)
         {
             keys.Clear();
-            next = node.Host.Read(engine => engine.Queues.ListFairnessKeys(ns, next, KeysPerLock, keys));
+            next = node.Host.Read(engine => engine.Backlogs.ListFairnessKeys(ns, next, KeysPerLock, keys));
             keys.ForEach(visit);
             if (next < 0)
             {
@@ -153,7 +153,7 @@ internal sealed class KeyBacklogReader(Replica node)
         foreach (var chunk in queues.Chunk(QueuesPerLock))
         {
             node.Host.Read(engine =>
-                    chunk.Select(each => engine.Queues.FindFairnessKey(each, name)).OfType<KeyBacklogView>().ToList())
+                    chunk.Select(each => engine.Backlogs.FindFairnessKey(each, name)).OfType<KeyBacklogView>().ToList())
                 .ForEach(visit);
             await node.Scheduler.YieldAsync();
         }
@@ -163,7 +163,7 @@ internal sealed class KeyBacklogReader(Replica node)
         KeyBacklogView key, OldestKeyRun head, string knownName, Context context)
     {
         var (queue, blocker) =
-            node.Host.Read(engine => (engine.Queues.GetView(key.QueueId), engine.Queues.GetKeyBlocker(key)));
+            node.Host.Read(engine => (engine.Queues.GetView(key.QueueId), engine.Backlogs.GetKeyBlocker(key)));
         var job = await ReadHeadJobAsync(head);
         var idle = context.Idle.GetValueOrDefault(key.KeyHash);
         var workers = context.Workers.GetValueOrDefault(key.QueueId);

@@ -154,7 +154,7 @@ internal sealed class QueueMetrics
                 queue.ScheduledCount, queue.ReadyCount, queue.LeasedCount)
             {
                 Total = engine.Queues.GetStats(PeriodOwner.Queue, number).AllTime,
-                OldestReadyMs = engine.Queues.GetOldestReadyDueMs(number),
+                OldestReadyMs = engine.Ready.GetOldestReadyDueMs(number),
             };
         }
     }

@@ -97,8 +97,8 @@ internal sealed class QueuePageReader(Replica node)
     private static QueueSnapshot TakeSnapshot(JobEngine engine, in QueueView queue) => new(
         queue,
         engine.Queues.GetStats(PeriodOwner.Queue, queue.Number),
-        engine.Queues.GetOldestReadyDueMs(queue.Number),
-        engine.Queues.GetRunBlocker(0, queue.Number),
+        engine.Ready.GetOldestReadyDueMs(queue.Number),
+        engine.Backlogs.GetRunBlocker(0, queue.Number),
         engine.Keys.GetQueuePauses(queue.Number),
         engine.Keys.List(queue.Number, afterKey: "", count: 1).Count > 0);
 

@@ -111,7 +111,7 @@ internal sealed class NextRunChecker(
                 PauseMapper.FormatResumeCommand(schedule.Namespace, _queue.Name, key, keyPause.Source));
         }
 
-        if (node.Host.Read(engine => engine.Queues.IsKeyBlocked(view.QueueNumber, Encoding.UTF8.GetBytes(key))))
+        if (node.Host.Read(engine => engine.Backlogs.IsKeyBlocked(view.QueueNumber, Encoding.UTF8.GetBytes(key))))
         {
             return CreateFailResult(
                 $"A dead or unknown job blocks key '{key}' in ordered queue {_queue.Name}.",

@@ -4,7 +4,7 @@ namespace Sched.Engine;
 
 /// <summary>Leases ready runs from a session's queues, up to the worker's capacity.</summary>
 internal sealed class GrantHandler(
-    ApplyContext entry, RunTable runs, QueueTable queues, ReadyRuns ready, LeaseTable leases,
+    ApplyContext entry, RunTable runs, QueueTable queues, ReadyRuns ready, SkippedRuns skipped, LeaseTable leases,
     RunTransitions transitions)
 {
     // Grants expire runs only while the log entry has this much of its budget left. Otherwise one queue's overdue runs
@@ -127,7 +127,7 @@ internal sealed class GrantHandler(
         var firstToken = leases.NextFencingToken;
         var (block, runTimeoutMs) = (-1, 0L);
         while (_grantedRuns.Count < maxRuns && queue.LeasableCount > 0
-            && ready.TryFindNextRun(queue, session, _readsSavedState, out var next))
+            && skipped.TryFindNextRun(queue, session, _readsSavedState, out var next))
         {
             var ticket = next.Ticket;
             var deadlineMs = GetStartDeadlineMs(in ticket);
@@ -182,8 +182,7 @@ internal sealed class GrantHandler(
     private bool HasSlotOrCanPrefetch(
         SessionState session, QueueState queue, long seq, bool needsSlot, in RemainingCredit credit)
     {
-        if (credit.FreeWorkerSlots > 0
-            || !(needsSlot || queue.Limits.HasRateLimit || ready.HasRateOverride(queue, seq)))
+        if (credit.FreeWorkerSlots > 0 || !(needsSlot || queue.Limits.HasRateLimit || HasRateOverride(queue, seq)))
         {
             return true;
         }
@@ -191,4 +190,7 @@ internal sealed class GrantHandler(
         session.IsPrefetchSuspended = true;
         return false;
     }
+
+    private bool HasRateOverride(QueueState queue, long seq) =>
+        queue.KeySettings is not null && queue.GetKeySettings(ready.Keys.GetHash(seq)).Override.Limit.Rate.IsSet;
 }

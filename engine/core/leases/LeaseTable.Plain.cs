@@ -56,7 +56,7 @@ internal sealed partial class LeaseTable
         session.WorkerQuarantine.Reset();
         var queue = queues[tickets[0].Queue];
         queue.RecentSuccessSessions.RecordActivity(session.Number, entry.SteadyMs);
-        ready.ReleaseConcurrency(queue, ReadyRuns.NoKey, positions.Length);
+        ready.Throttles.ReleaseConcurrency(queue, FairnessKeys.NoKey, positions.Length);
         DecrementBlockLeases(slot, positions.Length);
     }
 
@@ -252,8 +252,8 @@ internal sealed partial class LeaseTable
         _currentBlockTickets.Add(ticket);
         session.LeasedCount++;
         session.LeasedBytes += 1L << ticket.SizeBytesLog2;
-        ready.ChargeLeaseToLimits(queue, ReadyRuns.NoKey);
-        ready.DecrementReadyCounts(queue, ReadyRuns.NoKey);
+        ready.Throttles.ChargeLeaseToLimits(queue, FairnessKeys.NoKey);
+        ready.DecrementReadyCounts(queue, FairnessKeys.NoKey);
         return true;
     }
 

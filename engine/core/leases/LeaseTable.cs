@@ -63,9 +63,9 @@ internal sealed partial class LeaseTable(
         runs.LinkLeaseToSession(session, slot);
         session.LeasedCount++;
         session.LeasedBytes += 1L << row.SizeBytesLog2;
-        var key = ready.GetOrAddKeySlot(queue, in row);
-        ready.MarkHeadStarted(row.Seq);
-        ready.ChargeLeaseToLimits(queue, key);
+        var key = ready.Keys.GetOrAddSlot(queue, in row);
+        ready.Lines.MarkHeadStarted(row.Seq);
+        ready.Throttles.ChargeLeaseToLimits(queue, key);
         ready.DecrementReadyCounts(queue, key);
         return new LeasedRun(
             row.Seq, row.AttemptCount, ticket.Due, entry.ClockMs, row.SizeBytesLog2, IsCancelling: false)
@@ -130,7 +130,7 @@ internal sealed partial class LeaseTable(
             queue.RecentSuccessSessions.RecordActivity(session.Number, entry.SteadyMs);
         }
 
-        ready.ReleaseConcurrency(queue, ready.GetOrAddKeySlot(queue, in row));
+        ready.Throttles.ReleaseConcurrency(queue, ready.Keys.GetOrAddSlot(queue, in row));
         DecrementBlockLeases(row.LeaseBlockSlot);
         ref var writableRow = ref runs.EditRow(slot);
         writableRow.LeaseBlockSlot = -1;

@@ -40,14 +40,17 @@ public sealed class KeyQueries
 
     /// <summary>Whether a live run's queue or key is paused.</summary>
     public bool IsRunPaused(long seq, uint queue) =>
-        _queues[queue].IsPaused || _queues[queue].GetKeySettings(_readyRuns.GetKeyHash(seq)).IsPaused;
+        _queues[queue].IsPaused || _queues[queue].GetKeySettings(_readyRuns.Keys.GetHash(seq)).IsPaused;
 
     /// <summary>Whether a key from <see cref="Effects.PausedKeys"/> has a leased run.</summary>
-    public bool HasLeases(uint queue, long keyHash) => _readyRuns.HasLeases(_queues[queue], keyHash);
+    public bool HasLeases(uint queue, long keyHash) =>
+        _readyRuns.Keys.TryFind(_queues[queue], keyHash, out var key) && key.LeasedCount > 0;
 
     /// <summary>Whether a key has reached a limit that its override sets.</summary>
     public bool IsHeldByOverride(uint queue, string key) =>
-        _readyRuns.IsHeldByOverride(_queues[queue], _keySettings.Get(_queues[queue], key));
+        _keySettings.Get(_queues[queue], key) is var settings
+        && _readyRuns.Keys.TryFind(_queues[queue], settings.KeyHash, out var row)
+        && !_readyRuns.Throttles.IsKeyWithinLimit(settings.Override.Limit, in row);
 
     /// <summary>The number of keys that count toward <see cref="NamespaceLimits.KeyOverrides"/>.</summary>
     public long CountOverrides(string ns) => _queues.TryFindNamespace(ns, out var state) ? state.KeyOverrideCount : 0;

@@ -1,16 +1,12 @@
-using Sched.Wheel;
-
 namespace Sched.Engine;
 
-/// <summary>Queries queues, their stats and their ready runs.</summary>
+/// <summary>Queries queues and their stats.</summary>
 public sealed class QueueQueries
 {
     private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
-    private readonly ReadyRuns _readyRuns;
 
-    internal QueueQueries(ApplyContext entry, QueueTable queues, ReadyRuns ready) =>
-        (_applyContext, _queues, _readyRuns) = (entry, queues, ready);
+    internal QueueQueries(ApplyContext entry, QueueTable queues) => (_applyContext, _queues) = (entry, queues);
 
     /// <summary>How many queues there are. They are numbered from 1.</summary>
     public int Count => _queues.Count;
@@ -77,66 +73,10 @@ public sealed class QueueQueries
         _queues.GetStatsTable(kind).GetCurrentPeriodRecords(owner);
 
     /// <summary>
-    /// Returns the due time of the queue's oldest ready run, or 0 if there is none. Ignores runs that are blocked by a
-    /// per-key limit or pause.
-    /// </summary>
-    public long GetOldestReadyDueMs(uint queue) => _readyRuns.GetOldestReadyMs(_queues[queue]);
-
-    /// <summary>
     /// The number of ready runs in a queue that can be leased now, because no pause or limit blocks them.
     /// </summary>
     public long CountLeasableRuns(uint queue) =>
         _applyContext.MaintenancePause is null ? _queues[queue].LeasableCount : 0;
-
-    /// <inheritdoc cref="ReadyRuns.PeekNextRuns"/>
-    public int PeekReadyRuns(uint queue, Span<long> seqs, long maxBytes) =>
-        _readyRuns.PeekNextRuns(_queues[queue], seqs, maxBytes);
-
-    /// <summary>Lists ready runs without reading the store: see <see cref="TicketScan"/>.</summary>
-    /// <param name="ns">The namespace.</param>
-    /// <param name="queue">The queue; 0 for all queues of the namespace.</param>
-    /// <param name="afterSeq">Lists only runs with a higher sequence number.</param>
-    /// <param name="maxScanned">How many tickets to scan.</param>
-    /// <returns>Null if there are too many tickets.</returns>
-    public IReadOnlyList<long>? ListReadyRuns(uint ns, uint queue, long afterSeq, long maxScanned)
-    {
-        var scan = new TicketScan(afterSeq, queue, maxScanned);
-        _readyRuns.AddTicketsToScan(scan, other => queue == 0 ? GetNamespaceNumber(other) == ns : other == queue);
-        return scan.IsOverLimit ? null : scan.Seqs;
-    }
-
-    /// <summary>Which queue setting blocks a ready run from being leased.</summary>
-    public BlockedRun GetRunBlocker(long seq, uint queue) => _readyRuns.GetBlockReason(_queues[queue], seq);
-
-    /// <summary>Which queue setting blocks the ready runs of a fairness key from being leased.</summary>
-    public BlockedRun GetKeyBlocker(in KeyBacklogView key) =>
-        _readyRuns.GetKeyBlockReason(_queues[key.QueueId], key.KeyHash);
-
-    /// <summary>Whether a dead or unknown run blocks its key in an ordered queue.</summary>
-    public bool IsRunBlockingKey(long seq) => _readyRuns.IsBlockingKey(seq);
-
-    /// <summary>Whether a dead or unknown run blocks this fairness key.</summary>
-    public bool IsKeyBlocked(uint queue, ReadOnlySpan<byte> name) => _readyRuns.IsKeyBlocked(_queues[queue], name);
-
-    /// <summary>Lists the fairness keys of a namespace that have ready runs.</summary>
-    /// <param name="ns">The namespace.</param>
-    /// <param name="from">The position to start at; 0 for the first page.</param>
-    /// <param name="maxKeys">How many keys to examine, including those of other namespaces.</param>
-    /// <param name="into">Receives the keys.</param>
-    /// <returns>The position to continue at; -1 at the end.</returns>
-    public int ListFairnessKeys(uint ns, int from, int maxKeys, List<KeyBacklogView> into) =>
-        _readyRuns.ListFairnessKeys(ns, from, maxKeys, into);
-
-    /// <summary>Finds a fairness key that has ready or leased runs in a queue.</summary>
-    public KeyBacklogView? FindFairnessKey(uint queue, ReadOnlySpan<byte> name) =>
-        _readyRuns.FindKeyView(_queues[queue], name);
-
-    /// <summary>Finds the oldest ready run of a fairness key. Checks only the front of each subqueue.</summary>
-    public OldestKeyRun FindOldestRunOfKey(in KeyBacklogView key) =>
-        _readyRuns.FindOldestRunOfKey(_queues[key.QueueId], key.KeyHash);
-
-    /// <inheritdoc cref="ReadyRuns.GetKeyHash"/>
-    public long GetFairnessKeyNumber(long seq) => _readyRuns.GetKeyHash(seq);
 
     /// <summary>The effective policy of a job in its current queue.</summary>
     public RunPolicy GetEffectivePolicy(in JobRecord job, uint queue) =>

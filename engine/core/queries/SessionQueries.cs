@@ -5,11 +5,11 @@ public sealed class SessionQueries
 {
     private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
-    private readonly ReadyRuns _readyRuns;
+    private readonly SkippedRuns _skipped;
     private readonly LeaseTable _leases;
 
-    internal SessionQueries(ApplyContext entry, QueueTable queues, ReadyRuns ready, LeaseTable leases) =>
-        (_applyContext, _queues, _readyRuns, _leases) = (entry, queues, ready, leases);
+    internal SessionQueries(ApplyContext entry, QueueTable queues, SkippedRuns skipped, LeaseTable leases) =>
+        (_applyContext, _queues, _skipped, _leases) = (entry, queues, skipped, leases);
 
     /// <summary>Open sessions, oldest first.</summary>
     public IReadOnlyList<uint> OpenSessionNumbers => _leases.OpenSessionNumbers;
@@ -58,7 +58,7 @@ public sealed class SessionQueries
         _leases.TryFindSession(session, out var state)
         && !state.WorkerQuarantine.MustWaitForNextLease(
             _queues[queue], state.LeasedCount, clockMs - _applyContext.ClockCorrectionMs)
-        && _readyRuns.HasRunsForSession(_queues[queue], state, readsSavedState, upcomingRunCount, clockMs);
+        && _skipped.HasRunsForSession(_queues[queue], state, readsSavedState, upcomingRunCount, clockMs);
 
     /// <inheritdoc cref="QueueTable.IsSessionRetained"/>
     public bool MayHistoryReferToSession(long closedMs) => _queues.IsSessionRetained(closedMs);

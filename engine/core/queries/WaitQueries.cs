@@ -37,7 +37,7 @@ public sealed class WaitQueries
             return;
         }
 
-        if (_ready.FindFirstInLine(seq) is > 0 and var first && first != seq)
+        if (_ready.Lines.FindFirstInLine(seq) is > 0 and var first && first != seq)
         {
             into.Add(new WaitTarget(first, IsBatch: false));
         }
@@ -60,7 +60,7 @@ public sealed class WaitQueries
     /// <summary>Whether a running job can be a prerequisite: it is awaited, a child, or holds a key.</summary>
     /// <param name="seq">The job.</param>
     /// <param name="batch">The number of its batch; 0 for none.</param>
-    public bool MayBePrerequisite(long seq, long batch) => _ready.FindFirstInLine(seq) == seq
+    public bool MayBePrerequisite(long seq, long batch) => _ready.Lines.FindFirstInLine(seq) == seq
         || _runs.KeyTakeovers.FindWaitingRun(seq) != 0
         || _families.FindGroupOf(seq) is not null
         || _waits.IsAwaited(new WaitTarget(seq, IsBatch: false))
@@ -68,7 +68,7 @@ public sealed class WaitQueries
 
     /// <summary>The job that is first in line for a key; 0 if there is none, or the queue is not ordered.</summary>
     public long FindFirstInLine(uint queue, HashKey hashKey, ReadOnlySpan<byte> key) =>
-        _ready.FindFirstInLine(_queues[queue], JobIds.ComputeKeyHash(hashKey, queue, key));
+        _ready.Lines.FindFirstInLine(_queues[queue], JobIds.ComputeKeyHash(hashKey, queue, key));
 
     /// <inheritdoc cref="WaitTable.GetAgeStartMs"/>
     public long GetAgeStartMs(long seq, long firstDueMs) => _waits.GetAgeStartMs(seq, firstDueMs);

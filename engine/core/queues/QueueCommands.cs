@@ -4,7 +4,7 @@ namespace Sched.Engine;
 internal sealed class QueueCommands(
     ApplyContext entry,
     QueueTable queues,
-    ReadyRuns ready,
+    LimitUpdater updater,
     BulkTable bulk,
     AppBuildTable builds,
     BatchTable batches,
@@ -86,7 +86,7 @@ internal sealed class QueueCommands(
         (queue.PriorityAgingMs, queue.Ordering) = (put.AgingMs, put.Ordering);
         queue.MaxHandlerPauseMs = put.MaxHandlerPauseMs;
         queues.SetRetention(queue, put.History);
-        ready.SetQueueLimits(queue, put.Limits.WithLimitsFrom(queue.DeclaredLimitKinds, queue.Limits));
+        updater.SetQueueLimits(queue, put.Limits.WithLimitsFrom(queue.DeclaredLimitKinds, queue.Limits));
         return Result.FromCode(ResultCode.Done);
     }
 
@@ -115,7 +115,7 @@ internal sealed class QueueCommands(
 
         var overridden = queue.Limits.ConfiguredLimitKinds & ~queue.DeclaredLimitKinds;
         (queue.DeclaredLimitKinds, queue.DeclaringAppId) = (limits.ConfiguredLimitKinds & ~overridden, application);
-        ready.SetQueueLimits(queue, limits.WithLimitsFrom(overridden, queue.Limits));
+        updater.SetQueueLimits(queue, limits.WithLimitsFrom(overridden, queue.Limits));
         return queue.DeclaredLimitKinds == limits.ConfiguredLimitKinds ? ResultCode.Done : ResultCode.LimitOverridden;
     }
 
@@ -193,8 +193,8 @@ internal sealed class QueueCommands(
         }
 
         queue.LimitsAtDeletion = entry.Rules.RestoresQueueSettings ? queue.Limits : default;
-        ready.SetQueueLimits(queue, default);
-        ready.RemoveKeySettings(queue);
+        updater.SetQueueLimits(queue, default);
+        updater.RemoveKeySettings(queue);
         queues.Delete(queue);
         return ResultCode.Done;
     }
@@ -220,7 +220,7 @@ internal sealed class QueueCommands(
         var change = pause.IsPaused
             ? new PauseView(PauseSource.Operator, long.MaxValue, pause.Note.Length > 0 ? pause.Note : queue.PauseNote)
             : PauseView.None(PauseSource.Operator);
-        ready.SetPause(queue, keySettings.Get(queue, ""), change);
+        updater.SetPause(queue, keySettings.Get(queue, ""), change);
         return Result.FromCode(ResultCode.Done);
     }
 }

@@ -122,11 +122,11 @@ internal sealed partial class SaveHandler(
     // Whether a target cannot finish before the run: it is the run itself, or waits for its ordered or unique key.
     private bool IsAnyJobHeldUpBy(in RunRow run, WaitTarget[] targets)
     {
-        var (seq, keyHash) = (run.Seq, ready.HasOrderedKey(run.Ticket) ? ready.GetKeyHash(run.Seq) : 0);
+        var (seq, keyHash) = (run.Seq, ready.Lines.HasOrderedKey(run.Ticket) ? ready.Keys.GetHash(run.Seq) : 0);
         return Array.Exists(targets, target => !target.IsBatch
             && (target.Seq == seq
                 || (entry.Rules.ProtectsBegunJobs && target.Seq == runs.KeyTakeovers.FindWaitingRun(seq))
-                || (keyHash != 0 && runs.IsLive(target.Seq) && ready.GetKeyHash(target.Seq) == keyHash)));
+                || (keyHash != 0 && runs.IsLive(target.Seq) && ready.Keys.GetHash(target.Seq) == keyHash)));
     }
 
     // A run that has a row needs to be admitted only for a suspension.

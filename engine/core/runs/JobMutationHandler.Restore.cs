@@ -39,7 +39,7 @@ internal sealed partial class JobMutationHandler
 
         // The same due time makes a run's stale ticket valid again, if it still exists. Only some of a key's jobs would
         // then get their old places back, and overtake the others.
-        dueMs = ready.HasOrderedKey(in ticket) ? Math.Min(dueMs + 1, Limits.MaxDueMs) : dueMs;
+        dueMs = ready.Lines.HasOrderedKey(in ticket) ? Math.Min(dueMs + 1, Limits.MaxDueMs) : dueMs;
 
         // An overdue run passes through the wheel if that may still hold an earlier run.
         var state = dueMs > runs.TimingWheel.Time ? RunState.Scheduled : RunState.Ready;

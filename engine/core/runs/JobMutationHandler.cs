@@ -177,7 +177,7 @@ internal sealed partial class JobMutationHandler(
 
         var source = queues[
             runs.TryGetSlot(seq, out var existingSlot) ? runs[existingSlot].QueueId : lookup.GetJobRecord(seq).QueueId];
-        if (source.Ordering != KeyOrdering.None && source.Name != queueName && ready.GetKeyHash(seq) != 0
+        if (source.Ordering != KeyOrdering.None && source.Name != queueName && ready.Keys.GetHash(seq) != 0
             && !isForced && entry.Rules.KeepsKeyOrderInChanges)
         {
             return ResultCode.MoveBreaksOrder;
@@ -291,7 +291,7 @@ internal sealed partial class JobMutationHandler(
 
         // A holder that this job blocks could never finish, and so would prevent the requeue for ever.
         var holder = uniqueKeys.FindHolder(in job);
-        if (holder != 0 && !(entry.Rules.ProtectsBegunJobs && ready.IsBlockedBy(holder, seq)
+        if (holder != 0 && !(entry.Rules.ProtectsBegunJobs && ready.Lines.IsBlockedBy(holder, seq)
             && !runs.KeyTakeovers.TryFindByNewerRun(holder, out _)))
         {
             return ResultCode.UniqueConflict;
@@ -347,7 +347,7 @@ internal sealed partial class JobMutationHandler(
         if (code == ResultCode.Done && !exists && entry.Rules.RestoresQueueSettings)
         {
             queues[number].CopySettingsFrom(deleted);
-            ready.SetQueueLimits(queues[number], deleted.LimitsAtDeletion);
+            ready.LimitUpdater.SetQueueLimits(queues[number], deleted.LimitsAtDeletion);
         }
 
         return code;

@@ -15,7 +15,7 @@ internal sealed partial class RunTransitions
         var (queue, policy) = (queues[row.QueueId], queues.GetRunPolicy(in row));
         var delayMs = Math.Clamp(item.DelayMs, Limits.MinHandlerPauseMs, queue.EffectiveMaxHandlerPauseMs);
         var isPaused = (item.AckType == AckType.QueueRateLimited || !key.IsEmpty)
-            && ready.TryPauseForHandler(queue, keySettings.Get(queue, key), entry.ClockMs + delayMs);
+            && ready.LimitUpdater.TryPauseForHandler(queue, keySettings.Get(queue, key), entry.ClockMs + delayMs);
         if (row.IsCancelling)
         {
             FinishRun(slot, RunState.Cancelled, item.Detail, runMs: item.RunMs);

@@ -32,7 +32,7 @@ internal sealed partial class RunTransitions
 
     // Whether the run is due, and the wheel may still hold an overdue job of its ordered key, which must go first.
     private bool MustPassThroughWheel(in RunRow run) =>
-        ready.JoinsLineWhenDue(run.Ticket)
+        ready.Lines.JoinsLineWhenDue(run.Ticket)
         && (run.DueClockEra != RunRow.AbsoluteDueEraMarker || run.FirstDueMs <= entry.ClockMs)
         && runs.TimingWheel.Time < entry.ClockMs
         && runs.TimingWheel.NextDue <= entry.ClockMs;

@@ -46,7 +46,7 @@ internal sealed partial class RunTransitions(
     {
         MarkLive(row.RunSeq, row.Options.OriginalQueueId, row.Options.SizeBytesLog2);
         var slot = runs.AddOptionRow(in row);
-        ready.MarkHeadStarted(row.RunSeq);
+        ready.Lines.MarkHeadStarted(row.RunSeq);
         if (batches.FindByScheduleRun(row.RunSeq) is { ScheduleRun.IsCountedAsLive: true } batch)
         {
             batch.ScheduleRun.IsCountedAsLive = false;
@@ -63,11 +63,11 @@ internal sealed partial class RunTransitions(
     /// </summary>
     public void LetFollowUpBypassBlocker(QueueState queue, long seq, FollowUp followUp)
     {
-        var blocking = ready.FindBlockingRun(queue, seq);
+        var blocking = ready.Lines.FindBlockingRun(queue, seq);
         var predecessor = followUp.IsForBatch ? batches.FindByJob(blocking)?.Number : blocking;
         if (blocking != 0 && predecessor == followUp.ParentSeq && !followUp.IsOnSuccess)
         {
-            ready.LetFollowUpBypass(seq, blocking);
+            ready.Lines.LetFollowUpBypass(seq, blocking);
         }
     }
 
@@ -289,7 +289,7 @@ internal sealed partial class RunTransitions(
         scheduleRuns.RecordOutcome(in outcome, history.WriteOutcome(
             outcome, scheduleRuns.GetPreviousOutcomeSeq(in outcome),
             scheduleRuns.GetSuccessRetentionHours(outcome.ScheduleId),
-            neverExpires: ready.WouldBlockKey(outcome.Seq, outcome.State), payloadBytes));
+            neverExpires: ready.Lines.WouldBlockKey(outcome.Seq, outcome.State), payloadBytes));
 
     private void DequeueRun(RunState from, in Ticket ticket)
     {
@@ -301,10 +301,9 @@ internal sealed partial class RunTransitions(
         }
         else
         {
-            if (!ready.TryRemoveWaitingRun(queue, in ticket))
+            if (!ready.Lines.TryRemoveWaitingRun(queue, in ticket))
             {
-                ready.RemoveRunAndCompact(
-                    queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.GetOrAddKeySlot(queue, ticket.Seq));
+                ready.RemoveRunAndCompact(queue, ready.Keys.GetOrAddSlot(queue, in ticket));
             }
 
             ready.ReleaseKeyHead(ticket.Seq, isForced: false);

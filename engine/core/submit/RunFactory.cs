@@ -171,7 +171,7 @@ internal sealed class RunFactory(
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
         }
 
-        var isOrdered = ready.JoinsLineWhenDue(in ticket);
+        var isOrdered = ready.Lines.JoinsLineWhenDue(in ticket);
         if (entry.RequestTimeMs > entry.ClockMs
             || (isOrdered && !isHeld
                 && runs.TimingWheel.Time < entry.ClockMs && runs.TimingWheel.NextDue <= entry.ClockMs))

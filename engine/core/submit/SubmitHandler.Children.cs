@@ -54,7 +54,7 @@ internal sealed partial class SubmitHandler
     }
 
     private bool IsInLineOf(long seq, long firstInLine) =>
-        firstInLine != 0 && ready.FindFirstInLine(seq) == firstInLine
+        firstInLine != 0 && ready.Lines.FindFirstInLine(seq) == firstInLine
         && !(runs.TryGetSlot(seq, out var slot) && ReadyRuns.IsParked(in runs[slot]));
 
     // The group's reservation does not cover a child's own wait, so the parent must be admitted for it.

@@ -41,7 +41,7 @@ internal sealed partial class SubmitHandler
     // The job that is first in line for the new job's ordered key; 0 if there is none.
     private long FindFirstInLine(NamespaceState ns, in NewJob request, string queueName) =>
         !request.Spec.Key.IsEmpty && ns.QueueNumbersByName.TryGetValue(queueName, out var queue)
-            ? ready.FindFirstInLine(queues[queue], RunOptions.ComputeKeyHash(request.Spec, queue, entry.HashKey))
+            ? ready.Lines.FindFirstInLine(queues[queue], RunOptions.ComputeKeyHash(request.Spec, queue, entry.HashKey))
             : 0;
 
     private ResultCode CheckDependencyRules(

@@ -53,9 +53,9 @@ internal sealed class ClockRewinder(
         Invariant.Holds(!IsScanUnfinished);
         (_rewindMs, (_endedClockEra, _eraFirstSeq), _eraLastSeq) = (byMs, endedEra, runs.LastSeq);
         var readyTickets = new TicketList(pool);
-        ready.DrainTickets(readyTickets);
+        ready.Subqueues.DrainTickets(readyTickets);
         var ordered = new TicketList(pool);
-        if (entry.Rules.KeepsKeyOrderInRewinds && ready.HasOrderedKeys)
+        if (entry.Rules.KeepsKeyOrderInRewinds && ready.Lines.HasOrderedKeys)
         {
             MoveHeads(readyTickets, ordered);
         }
@@ -66,12 +66,12 @@ internal sealed class ClockRewinder(
 
         // The runs of ordered keys are put back at once, heads first, so that no new run can get between them.
         var headCount = ordered.Count;
-        ready.DrainOrderedTickets(ordered);
+        ready.Lines.DrainTickets(ordered);
         var noLongerDue = new List<long>();
         while (ordered.Count > 0)
         {
             var (ticket, isHead) = (ordered.RemoveFirst(), headCount-- > 0);
-            if (runs.IsReadyTicketValid(in ticket) && (isHead || ready.IsWaitingBehindHead(in ticket))
+            if (runs.IsReadyTicketValid(in ticket) && (isHead || ready.Lines.IsWaitingBehindHead(in ticket))
                 && !ReinsertReadyTicket(in ticket))
             {
                 noLongerDue.Add(ticket.Seq);
@@ -146,11 +146,11 @@ internal sealed class ClockRewinder(
         for (var left = tickets.Count; left > 0; left--)
         {
             var ticket = tickets.RemoveFirst();
-            if (ticket.IsPlain || !runs.IsReadyTicketValid(in ticket) || !ready.HasOrderedKey(in ticket))
+            if (ticket.IsPlain || !runs.IsReadyTicketValid(in ticket) || !ready.Lines.HasOrderedKey(in ticket))
             {
                 tickets.Append(in ticket);
             }
-            else if (!ready.IsWaitingBehindHead(in ticket) && moved.Add(ticket.Seq))
+            else if (!ready.Lines.IsWaitingBehindHead(in ticket) && moved.Add(ticket.Seq))
             {
                 heads.Append(in ticket);
             }
@@ -211,10 +211,9 @@ internal sealed class ClockRewinder(
         // If the run has a row, use the row's ticket, so that the timing wheel delivers it individually. Only runs
         // without a row may be delivered in bulk.
         var waiting = hasRow ? runs[slot].Ticket : ticket;
-        if (!ready.TryRemoveWaitingRun(queue, in ticket))
+        if (!ready.Lines.TryRemoveWaitingRun(queue, in ticket))
         {
-            ready.DecrementReadyCounts(
-                queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.GetOrAddKeySlot(queue, ticket.Seq));
+            ready.DecrementReadyCounts(queue, ready.Keys.GetOrAddSlot(queue, in ticket));
         }
 
         queues.AdjustScheduledCount(queue, ticket.Due, 1);

@@ -119,7 +119,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderComponent, IDisposable
             _clock.NowMs() + LookaheadMs, _scannedSeqs.AsSpan(0, MaxDueJobsPerScan), maxBytes);
         foreach (var queue in _dispatcher.CandidateQueueIds.Take(MaxQueuesPerScan))
         {
-            count += engine.Queues.PeekReadyRuns(
+            count += engine.Ready.PeekReadyRuns(
                 queue, _scannedSeqs.AsSpan(count, MaxReadyJobsPerQueue), maxBytes / MaxQueuesPerScan);
         }
 

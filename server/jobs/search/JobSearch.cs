@@ -119,7 +119,7 @@ internal sealed class JobSearch
 
         if (_condition.OnlyKeyBlockingJobs)
         {
-            _node.Host.RunLocked(engine => found.RemoveAll(job => !engine.Queues.IsRunBlockingKey(job.Job.Seq)));
+            _node.Host.RunLocked(engine => found.RemoveAll(job => !engine.Backlogs.IsRunBlockingKey(job.Job.Seq)));
         }
 
         return _condition.WorkerName.Length == 0 ? found : await FilterByWorkerAsync(found);

@@ -54,7 +54,7 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
         {
             RunState.Leased => ListLeasedSeqs(afterSeq),
             RunState.Ready => node.Host.Read(
-                engine => engine.Queues.ListReadyRuns(
+                engine => engine.Ready.ListReadyRuns(
                     condition.NamespaceId, condition.QueueId, afterSeq, MaxTicketsScannedPerLock)),
             _ => node.Host.Read(
                 engine => engine.DueRunQueries.ListScheduledRuns(

@@ -7,7 +7,7 @@ internal sealed class KeySettingsHandler(
     ApplyContext entry,
     RunTable runs,
     QueueTable queues,
-    ReadyRuns ready,
+    LimitUpdater updater,
     VersionTable keyVersions,
     KeySettingsTable keySettings) : ITimedPart
 {
@@ -38,7 +38,7 @@ internal sealed class KeySettingsHandler(
         var code = Admit(ns, change, out var queue);
         if (queue is not null)
         {
-            ready.SetKeyOverride(queue, keySettings.Get(queue, set.Key), set.Override);
+            updater.SetKeyOverride(queue, keySettings.Get(queue, set.Key), set.Override);
         }
 
         return code;
@@ -61,7 +61,7 @@ internal sealed class KeySettingsHandler(
         if (queue is not null)
         {
             var pause = isResume ? PauseView.None(set.Source) : new PauseView(set.Source, set.UntilMs, set.Note);
-            ready.SetPause(queue, keySettings.Get(queue, set.Key), pause);
+            updater.SetPause(queue, keySettings.Get(queue, set.Key), pause);
         }
 
         return code;
@@ -79,7 +79,7 @@ internal sealed class KeySettingsHandler(
 
             var queue = keySettings.NextResumingQueue;
             var row = queue.KeySettings!.RowsByPauseEnd.First();
-            ready.SetPause(queue, row, PauseView.None(row.Pauses.MinBy(static pause => pause.UntilMs).Source));
+            updater.SetPause(queue, row, PauseView.None(row.Pauses.MinBy(static pause => pause.UntilMs).Source));
         }
 
         return true;

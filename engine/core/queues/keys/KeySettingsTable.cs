@@ -4,7 +4,7 @@ namespace Sched.Engine;
 
 /// <summary>
 /// The overrides and pauses of all queues. It only stores and counts them: change them through
-/// <see cref="ReadyRuns"/>, which applies them to the runs that wait.
+/// <see cref="LimitUpdater"/>, which applies them to the runs that wait.
 /// </summary>
 internal sealed class KeySettingsTable(ApplyContext entry, QueueTable queues) : ISnapshotPart
 {

@@ -4,48 +4,59 @@ namespace Sched.Engine;
 
 /// <summary>
 /// Due runs waiting for a worker. A queue has one subqueue per fairness key, one for runs without a key, and one for
-/// released runs. Subqueues are served round-robin.
+/// released runs. Subqueues are served round-robin. Each part depends only on the parts that are created before it.
 /// </summary>
-internal sealed partial class ReadyRuns(
-    ApplyContext entry,
-    ChunkPool pool,
-    RunTable runs,
-    QueueTable queues,
-    KeySettingsTable keySettings,
-    WaitTable waits,
-    SavedStateTable savedStates,
-    FamilyTable families,
-    BulkMarks marks) : IDisposable
+internal sealed class ReadyRuns : ISnapshotPart, IDisposable
 {
-    public const int NoKey = -1;
+    private const int NoKey = FairnessKeys.NoKey;
 
-    // With priority aging, each grant checks the heads of at most this many subqueues.
-    private const int MaxSubqueuesPerScan = 64;
+    private readonly ApplyContext _entry;
+    private readonly ChunkPool _pool;
+    private readonly RunTable _runs;
+    private readonly QueueTable _queues;
+    private readonly WaitTable _waits;
 
-    private readonly PagedTable<FairnessKeyRow> _keyRows = new();
+    public ReadyRuns(
+        ApplyContext entry, ChunkPool pool, RunTable runs, QueueTable queues, KeySettingsTable keySettings,
+        WaitTable waits, SavedStateTable savedStates)
+    {
+        (_entry, _pool, _runs, _queues, _waits) = (entry, pool, runs, queues, waits);
+        Keys = new FairnessKeys(entry, runs);
+        Lines = new KeyLines(entry, pool, runs, queues, savedStates, Keys);
+        Subqueues = new Subqueues(entry, pool, runs, Keys, Lines);
+        RoundRobin = new RoundRobin(queues, Keys, Subqueues);
+        Throttles = new Throttles(entry, runs, queues, Keys, Lines, Subqueues, RoundRobin);
+        LimitUpdater = new LimitUpdater(entry, queues, keySettings, Keys, RoundRobin, Throttles);
+    }
 
-    // Maps a hash of the queue and the key to the key's slot.
-    private readonly SeqIndex _keySlotByHash = new();
-    private readonly PagedTable<SubqueueRow> _subqueues = new();
+    public FairnessKeys Keys { get; }
+    public KeyLines Lines { get; }
+    public Subqueues Subqueues { get; }
+    public RoundRobin RoundRobin { get; }
+    public Throttles Throttles { get; }
+    public LimitUpdater LimitUpdater { get; }
+
+    /// <summary>
+    /// Whether a due run is parked in the timing wheel with the maximum due time. It waits for its dependencies, its
+    /// children, capacity, or an older run with the same unique key. For the last case, see
+    /// <see cref="KeyLines.JoinsLineWhenDue"/>.
+    /// </summary>
+    public static bool IsParked(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.MaxDue;
 
     public void AddRun(QueueState queue, in Ticket ticket, bool isReturned = false)
     {
         Invariant.Holds(ticket.Queue == queue.Number);
-        if (waits.HoldsDueRun(ticket.Seq))
-        {
-            Park(queue, in ticket);
-            return;
-        }
-
-        if (!ticket.IsPlain && runs.KeyTakeovers.MustWaitForOlderRun(ticket.Seq) && !JoinsLineWhenDue(in ticket))
+        if (_waits.HoldsDueRun(ticket.Seq)
+            || (!ticket.IsPlain && _runs.KeyTakeovers.MustWaitForOlderRun(ticket.Seq)
+                && !Lines.JoinsLineWhenDue(in ticket)))
         {
             Park(queue, in ticket);
             return;
         }
 
         var wasGrantable = queue.LeasableCount > 0;
-        var key = ticket.IsPlain ? NoKey : GetOrAddKeySlot(queue, ticket.Seq);
-        if (key != NoKey && queue.Ordering != KeyOrdering.None && TryWaitBehindHead(queue, key, in ticket))
+        var key = Keys.GetOrAddSlot(queue, in ticket);
+        if (key != NoKey && queue.Ordering != KeyOrdering.None && Lines.TryWaitBehindHead(queue, key, in ticket))
         {
             return;
         }
@@ -53,33 +64,27 @@ internal sealed partial class ReadyRuns(
         queue.AdjustRunCount(RunState.Ready, 1);
         if (key != NoKey)
         {
-            _keyRows[key].ReadyCount++;
-            queue.KeyThrottledRunCount += _keyRows[key].IsThrottled ? 1 : 0;
+            Keys[key].ReadyCount++;
+            queue.KeyThrottledRunCount += Keys[key].IsThrottled ? 1 : 0;
         }
 
-        ref var band = ref queue.GetOrCreateBand(ticket.Priority, _subqueues);
-        if (!isReturned)
+        ref var band = ref queue.GetOrCreateBand(ticket.Priority, Subqueues.Rows);
+        var keepsOrder = key != NoKey && _entry.Rules.KeepsOrderOfReturnedRuns;
+        if (!isReturned || (keepsOrder && Keys.Peek(key).IsThrottled))
         {
-            AppendToSubqueue(queue, key, in ticket);
+            Enqueue(queue, key, in ticket, atFront: isReturned);
         }
-        else if (key != NoKey && entry.Rules.KeepsOrderOfReturnedRuns)
+        else if (keepsOrder)
         {
-            ReturnKeyedRun(queue, key, in ticket);
+            Subqueues.PrependTickets(band.RequeuedSubqueueSlot, [ticket], ReturnMark.Unsorted);
         }
         else
         {
-            _subqueues[band.RequeuedSubqueueSlot].Tickets.Append(pool, in ticket);
+            Subqueues[band.RequeuedSubqueueSlot].Tickets.Append(_pool, in ticket);
         }
 
-        NotifyIfGrantable(queue, wasGrantable);
+        Throttles.NotifyIfGrantable(queue, wasGrantable);
     }
-
-    /// <summary>
-    /// Whether a due run is parked in the timing wheel with the maximum due time. It waits for its dependencies, its
-    /// children, capacity, or an older run with the same unique key. For the last case, see
-    /// <see cref="JoinsLineWhenDue"/>.
-    /// </summary>
-    public static bool IsParked(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.MaxDue;
 
     /// <summary>
     /// Adds a list of plain jobs that were due in the same minute. The list is appended in constant time, because plain
@@ -91,35 +96,23 @@ internal sealed partial class ReadyRuns(
         Invariant.Holds(liveCount <= tickets.Count);
         var wasGrantable = queue.LeasableCount > 0;
         queue.ReadyCount += liveCount;
-        ref var band = ref queue.GetOrCreateBand(priority, _subqueues);
-        CompactIfWasteful(band.UnkeyedSubqueueSlot, queue.ReadyCount);
-        _subqueues[band.UnkeyedSubqueueSlot].Tickets.TakeAll(tickets);
-        AddToRoundRobin(queue, band.UnkeyedSubqueueSlot);
-        NotifyIfGrantable(queue, wasGrantable);
+        ref var band = ref queue.GetOrCreateBand(priority, Subqueues.Rows);
+        Subqueues.CompactIfWasteful(band.UnkeyedSubqueueSlot, queue.ReadyCount);
+        Subqueues[band.UnkeyedSubqueueSlot].Tickets.TakeAll(tickets);
+        RoundRobin.Add(queue, band.UnkeyedSubqueueSlot);
+        Throttles.NotifyIfGrantable(queue, wasGrantable);
     }
 
-    /// <summary>Removes the tickets of all ready runs from their subqueues. Counters are unchanged.</summary>
-    public void DrainTickets(TicketList into)
-    {
-        for (var subqueue = _subqueues.FindNextUsedSlot(0); subqueue >= 0;
-            subqueue = _subqueues.FindNextUsedSlot(subqueue + 1))
-        {
-            SortReturnedRuns(subqueue);
-            into.TakeAll(ref _subqueues[subqueue].Tickets);
-        }
-    }
-
-    /// <summary>Re-enqueues a ready run after <see cref="DrainTickets"/>.</summary>
+    /// <summary>Re-enqueues a ready run after <see cref="Subqueues.DrainTickets"/>.</summary>
     public void ReinsertTicket(QueueState queue, in Ticket ticket)
     {
-        if (IsWaitingBehindHead(in ticket))
+        if (Lines.IsWaitingBehindHead(in ticket))
         {
-            GetOrderedKey(ticket.Seq).WaitingTickets.Append(pool, ticket.With(ReturnMark.None));
+            Lines.ReinsertTicket(ticket.With(ReturnMark.None));
             return;
         }
 
-        var key = ticket.IsPlain ? NoKey : GetOrAddKeySlot(queue, ticket.Seq);
-        AppendToSubqueue(queue, key, ticket.With(ReturnMark.None));
+        Enqueue(queue, Keys.GetOrAddSlot(queue, in ticket), ticket.With(ReturnMark.None));
     }
 
     /// <summary>
@@ -130,62 +123,63 @@ internal sealed partial class ReadyRuns(
         queue.AdjustRunCount(RunState.Ready, -1);
         if (key != NoKey)
         {
-            _keyRows[key].ReadyCount--;
-            queue.KeyThrottledRunCount -= _keyRows[key].IsThrottled ? 1 : 0;
-            Invariant.Holds(_keyRows[key].ReadyCount >= 0);
-            RemoveKeyIfIdle(queue, key);
+            Keys[key].ReadyCount--;
+            queue.KeyThrottledRunCount -= Keys[key].IsThrottled ? 1 : 0;
+            Invariant.Holds(Keys[key].ReadyCount >= 0);
+            Throttles.RemoveKeyIfIdle(queue, key);
         }
 
         if (queue.ReadyCount == 0)
         {
             DropStaleTickets(queue);
-            DropSkippedSubqueues(queue);
         }
     }
 
-    /// <summary>Notifies the leader if the queue now has runs to lease and had none before.</summary>
-    public void NotifyIfGrantable(QueueState queue, bool wasGrantable)
+    /// <summary>Like <see cref="DecrementReadyCounts"/>, for a run that is removed without a lease.</summary>
+    public void RemoveRunAndCompact(QueueState queue, int key)
     {
-        if (!wasGrantable && queue.LeasableCount > 0)
+        foreach (var subqueue in Subqueues.ListFrom(key == NoKey ? -1 : Keys[key].FirstSubqueueSlot))
         {
-            entry.Effects.NewlyLeasableQueues.Add(queue.Number);
-        }
-    }
-
-    public int GetOrAddKeySlot(QueueState queue, in RunRow row) =>
-        row.HasDefaultOptions ? NoKey : GetOrAddKeySlot(queue, row.Seq);
-
-    public int GetOrAddKeySlot(QueueState queue, long seq)
-    {
-        if (!runs.TryGetOptionSlot(seq, out var optionSlot)
-            || runs.OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash == 0)
-        {
-            return NoKey;
+            Subqueues.CompactIfWasteful(subqueue, Keys[key].ReadyCount);
         }
 
-        // Key hashes from different queues can collide. On a collision, probe for the next free hash value and store it
-        // in the run, so that later lookups find the same key row.
-        var keyHash = runs.OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash;
-        while (_keySlotByHash.TryGetSlot(keyHash, out var existingSlot))
+        foreach (ref readonly var band in queue.ReadOnlyRow.BandsByPriority[..])
         {
-            if (_keyRows.GetReadOnly(existingSlot).QueueId == queue.Number)
+            if (band.IsCreated)
             {
-                return existingSlot;
+                Subqueues.CompactIfWasteful(band.RequeuedSubqueueSlot, queue.ReadOnlyRow.ReadyCount);
+                Subqueues.CompactIfWasteful(band.UnkeyedSubqueueSlot, queue.ReadOnlyRow.ReadyCount);
             }
-
-            keyHash = runs.OptionRows[optionSlot].Options.FairnessKeyHash = JobIds.GetNextKeyHash(keyHash);
         }
 
-        var key = _keyRows.Add();
-        _keyRows[key] = new FairnessKeyRow
+        DecrementReadyCounts(queue, key);
+    }
+
+    /// <summary>Unblocks a run that has waited for an older run with its unique key, if it is first in line.</summary>
+    public void UnblockRunIfFirstInLine(long seq) => AddHead(Lines.TakeIfFirstInLine(seq));
+
+    /// <summary>Records a run's outcome, which either blocks its key or lets the next run go.</summary>
+    public void BlockOrReleaseKey(long seq, RunState state)
+    {
+        if (!Lines.TryBlockKey(seq, state))
         {
-            KeyHash = keyHash,
-            QueueId = queue.Number,
-            FirstSubqueueSlot = -1,
-            IsThrottled = queue.GetKeySettings(keyHash).IsPaused,
-        };
-        _keySlotByHash.Add(keyHash, key);
-        return key;
+            ReleaseKeyHead(seq, isForced: true);
+        }
+    }
+
+    /// <summary>
+    /// Removes a head or a passing follow-up from its place, and lets the next run go. The run must not be in a
+    /// subqueue.
+    /// </summary>
+    /// <param name="seq">The run.</param>
+    /// <param name="isForced">Whether a follow-up, or a head that was leased, gives up its place, too.</param>
+    public void ReleaseKeyHead(long seq, bool isForced)
+    {
+        AddHead(Lines.ReleaseHead(seq, isForced, out var key));
+        if (key != NoKey)
+        {
+            Throttles.RemoveKeyIfIdle(_queues[Keys.Peek(key).QueueId], key);
+        }
     }
 
     /// <summary>
@@ -204,9 +198,9 @@ internal sealed partial class ReadyRuns(
         {
             if (queue[priority].IsCreated && TryFindNextRunInBand(queue, priority, out var candidate))
             {
-                var readyMs = queue.PriorityAgingMs > 0
-                    ? Math.Min(candidate.Ticket.Due, GetOldestHeadMs(queue, priority, dropsStaleTickets: true))
-                    : candidate.Ticket.Due;
+                var readyMs = Math.Min(candidate.Ticket.Due, queue.PriorityAgingMs > 0
+                    ? RoundRobin.GetOldestHeadMs(queue, priority, dropsStaleTickets: true)
+                    : long.MaxValue);
                 if (readyMs + (priority * stepMs) < bestRank)
                 {
                     bestRank = readyMs + (priority * stepMs);
@@ -215,50 +209,84 @@ internal sealed partial class ReadyRuns(
             }
         }
 
-        return bestRank < long.MaxValue && entry.WorkUnitsLeft > 0;
+        return bestRank < long.MaxValue && _entry.WorkUnitsLeft > 0;
     }
 
-    /// <summary>Removes a run from its subqueue, after <see cref="TryFindNextRun(QueueState, out NextRun)"/>.</summary>
+    /// <summary>Removes a run from its subqueue, after <see cref="TryFindNextRun"/>.</summary>
     public void DequeueRun(QueueState queue, in NextRun next)
     {
-        Invariant.Holds(_subqueues[next.SubqueueSlot].Tickets.First() == next.Ticket);
-        _subqueues[next.SubqueueSlot].Tickets.RemoveFirst(pool);
+        Invariant.Holds(Subqueues[next.SubqueueSlot].Tickets.First() == next.Ticket);
+        Subqueues[next.SubqueueSlot].Tickets.RemoveFirst(_pool);
         if (next.SubqueueSlot != queue[next.Ticket.Priority].RequeuedSubqueueSlot)
         {
-            ChargeRunToTurn(queue, next.Ticket.Priority, next.SubqueueSlot);
+            RoundRobin.ChargeRunToTurn(queue, next.Ticket.Priority, next.SubqueueSlot);
+        }
+    }
+
+    /// <summary>Queues must be read first: the timers of throttled queues are derived from their rows.</summary>
+    public void SerializeFields(ref SnapshotFields fields)
+    {
+        Keys.SerializeFields(ref fields);
+        LimitUpdater.SerializeFields(ref fields);
+        fields.Serialize(Subqueues.Rows, _pool);
+        Lines.SerializeFields(ref fields);
+        RoundRobin.SerializeFields(ref fields);
+        if (fields.IsReading)
+        {
+            Throttles.RestoreTimers();
         }
     }
 
     public void Dispose()
     {
-        _keyRows.Dispose();
-        _keySlotByHash.Dispose();
-        _subqueues.Dispose();
-        _orderedKeys.Dispose();
-        _orderedSlotByKeyHash.Dispose();
-        _orderedSlotByHeadSeq.Dispose();
+        Keys.Dispose();
+        Subqueues.Rows.Dispose();
+        Lines.Dispose();
+    }
+
+    private void AddHead(Ticket? head)
+    {
+        if (head is { } ticket)
+        {
+            AddRun(_queues[ticket.Queue], in ticket);
+        }
     }
 
     private void Park(QueueState queue, in Ticket ticket)
     {
-        var slot = runs.FindOrAddRow(in ticket);
-        ref var changed = ref runs.EditRow(slot);
+        var slot = _runs.FindOrAddRow(in ticket);
+        ref var changed = ref _runs.EditRow(slot);
         changed.State = RunState.Scheduled;
         changed.DueMs = Ticket.MaxDue;
-        queues.AdjustScheduledCount(queue, changed.DueMs, 1);
-        runs.TimingWheel.Insert(changed.Ticket);
+        _queues.AdjustScheduledCount(queue, changed.DueMs, 1);
+        _runs.TimingWheel.Insert(changed.Ticket);
     }
 
-    private void AppendToSubqueue(QueueState queue, int key, in Ticket ticket)
+    // A key's returned runs go to the front, so that they keep their original order, before the key's other runs.
+    private void Enqueue(QueueState queue, int key, in Ticket ticket, bool atFront = false)
     {
-        ref var band = ref queue.GetOrCreateBand(ticket.Priority, _subqueues);
-        var subqueue = key == NoKey ? band.UnkeyedSubqueueSlot : GetOrAddSubqueue(key, ticket.Priority);
-        _subqueues[subqueue].Tickets.Append(pool, in ticket);
-        if (key == NoKey || !_keyRows[key].IsThrottled)
+        ref var band = ref queue.GetOrCreateBand(ticket.Priority, Subqueues.Rows);
+        var subqueue = key == NoKey ? band.UnkeyedSubqueueSlot : Subqueues.GetOrAdd(key, ticket.Priority);
+        if (atFront)
         {
-            AddToRoundRobin(queue, subqueue);
+            Subqueues.PrependTickets(subqueue, [ticket], ReturnMark.Unsorted);
+        }
+        else
+        {
+            Subqueues[subqueue].Tickets.Append(_pool, in ticket);
+        }
+
+        if (key == NoKey || !Keys.Peek(key).IsThrottled)
+        {
+            RoundRobin.Add(queue, subqueue);
         }
     }
+
+    // Whether a run in the requeued subqueue could overtake returned runs that wait in its key's subqueue.
+    private bool MustJoinReturnedRuns(int key, in Ticket ticket) =>
+        ticket.ReturnMark != ReturnMark.None
+        && Subqueues.TryPeekValidTicket(Subqueues.GetOrAdd(key, ticket.Priority), out var first)
+        && first.ReturnMark != ReturnMark.None;
 
     /// <summary>
     /// Frees all tickets of a queue that has no ready runs. Any tickets still in such a queue are stale, left behind by
@@ -271,92 +299,54 @@ internal sealed partial class ReadyRuns(
         {
             if (band.IsCreated)
             {
-                _subqueues[band.RequeuedSubqueueSlot].Tickets.Clear(pool);
-                _subqueues[band.UnkeyedSubqueueSlot].Tickets.Clear(pool);
-                RemoveFromRoundRobin(queue, band.UnkeyedSubqueueSlot);
+                Subqueues[band.RequeuedSubqueueSlot].Tickets.Clear(_pool);
+                Subqueues[band.UnkeyedSubqueueSlot].Tickets.Clear(_pool);
+                RoundRobin.Remove(queue, band.UnkeyedSubqueueSlot);
             }
         }
-    }
 
-    private int GetOrAddSubqueue(int key, int priority)
-    {
-        var first = _keyRows[key].FirstSubqueueSlot;
-        for (var subqueue = first; subqueue >= 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
+        while (queue.FirstSkippedSubqueueSlot > 0)
         {
-            if (_subqueues[subqueue].Priority == priority)
-            {
-                return subqueue;
-            }
+            queue.FirstSkippedSubqueueSlot = Subqueues.Remove(queue.FirstSkippedSubqueueSlot);
         }
-
-        var added = SubqueueRow.CreateInTable(_subqueues, key, priority);
-        _subqueues[added].NextSlotOfKey = first;
-        return _keyRows[key].FirstSubqueueSlot = added;
     }
 
     private bool TryFindNextRunInBand(QueueState queue, int priority, out NextRun next)
     {
         ref var band = ref queue[priority];
-        while (TryPeekNextTicket(band.RequeuedSubqueueSlot, out var head))
+        while (Subqueues.TryPeekNextTicket(band.RequeuedSubqueueSlot, out var head))
         {
-            var key = head.IsPlain ? NoKey : GetOrAddKeySlot(queue, head.Seq);
-            if (TryPassKeyLimits(queue, key) && !MustJoinReturnedRuns(key, in head))
+            var key = Keys.GetOrAddSlot(queue, in head);
+            if (Throttles.TryPassKeyLimits(queue, key) && !MustJoinReturnedRuns(key, in head))
             {
                 next = new NextRun(band.RequeuedSubqueueSlot, head);
                 return true;
             }
 
             // The run cannot go first, so it waits in its key's subqueue.
-            _subqueues[band.RequeuedSubqueueSlot].Tickets.RemoveFirst(pool);
-            entry.SpendWorkUnits(1);
-            if (head.ReturnMark == ReturnMark.None)
-            {
-                AppendToSubqueue(queue, key, in head);
-            }
-            else
-            {
-                ReturnToFrontOfKey(queue, key, in head);
-            }
+            Subqueues[band.RequeuedSubqueueSlot].Tickets.RemoveFirst(_pool);
+            _entry.SpendWorkUnits(1);
+            Enqueue(queue, key, in head, atFront: head.ReturnMark != ReturnMark.None);
         }
 
-        while (entry.WorkUnitsLeft > 0 && GetCurrentSubqueue(queue, priority) is >= 0 and var subqueue)
+        while (_entry.WorkUnitsLeft > 0 && RoundRobin.GetCurrentSubqueue(queue, priority) is >= 0 and var subqueue)
         {
-            if (!TryPassKeyLimits(queue, _subqueues[subqueue].KeySlot))
+            if (!Throttles.TryPassKeyLimits(queue, Subqueues[subqueue].KeySlot))
             {
-                entry.SpendWorkUnits(1);
+                _entry.SpendWorkUnits(1);
             }
-            else if (TryPeekNextTicket(subqueue, out var head))
+            else if (Subqueues.TryPeekNextTicket(subqueue, out var head))
             {
                 next = new NextRun(subqueue, head);
                 return true;
             }
-            else if (_subqueues[subqueue].Tickets.Count == 0)
+            else if (Subqueues[subqueue].Tickets.Count == 0)
             {
-                RemoveFromRoundRobin(queue, subqueue);
+                RoundRobin.Remove(queue, subqueue);
             }
         }
 
         next = default;
-        return false;
-    }
-
-    /// <summary>Finds a subqueue's first valid ticket, dropping stale tickets.</summary>
-    private bool TryPeekValidTicket(int subqueue, out Ticket head)
-    {
-        ref var tickets = ref _subqueues[subqueue].Tickets;
-        while (entry.WorkUnitsLeft > 0 && tickets.Count > 0)
-        {
-            head = tickets.First();
-            if (IsInSubqueue(in head))
-            {
-                return true;
-            }
-
-            tickets.RemoveFirst(pool);
-            entry.SpendWorkUnits(1);
-        }
-
-        head = default;
         return false;
     }
 }

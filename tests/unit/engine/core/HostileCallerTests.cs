@@ -11,7 +11,7 @@ public sealed class HostileCallerTests
     [Fact]
     public void A_grant_sorts_a_bounded_number_of_returned_runs()
     {
-        const int Count = ReadyRuns.MaxTicketsPerSort + Limits.MaxLeasesPerSession;
+        const int Count = Subqueues.MaxTicketsPerSort + Limits.MaxLeasesPerSession;
         using var cluster = new KeyedEngine(hasTwin: false);
         foreach (var part in Enumerable.Repeat("a", Count).Chunk(Limits.MaxJobsPerSubmit))
         {

@@ -26,7 +26,7 @@ internal sealed class NearLimitEngine : IDisposable
 
     public long WheelTickets => Runs.TimingWheel.Count;
 
-    public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(State.ReadyRuns, "_subqueues").Count;
+    public int ReadyLines => State.ReadyRuns.Subqueues.Rows.Count;
 
     public SavedStateTable SavedStates => State.SavedStates;
 

@@ -21,7 +21,7 @@ public sealed class KeyPauseTests : IDisposable
 
         Assert.Equal([2], _cluster.LeaseSeqs());
         Assert.Equal((3, 3), (_cluster.QueueView.ReadyCount, _cluster.QueueView.KeyThrottledRunCount));
-        Assert.Equal(BlockReason.KeyPaused, _cluster.Engine.Queues.GetRunBlocker(1, Queue).Reason);
+        Assert.Equal(BlockReason.KeyPaused, _cluster.Engine.Backlogs.GetRunBlocker(1, Queue).Reason);
         Assert.True(_cluster.Engine.Keys.IsRunPaused(1, Queue));
         Assert.False(_cluster.Engine.Keys.IsRunPaused(2, Queue));
 

@@ -88,10 +88,10 @@ public sealed class KeyWeightTests : IDisposable
         Submit(100, "light");
 
         var seqs = new long[40];
-        Assert.Equal(seqs.Length, _cluster.Engine.Queues.PeekReadyRuns(Queue, seqs, long.MaxValue));
+        Assert.Equal(seqs.Length, _cluster.Engine.Ready.PeekReadyRuns(Queue, seqs, long.MaxValue));
 
         Assert.InRange(seqs.Count(static seq => seq > 100), 8, 12);
-        Assert.Equal(oldestMs, _cluster.Engine.Queues.GetOldestReadyDueMs(Queue));
+        Assert.Equal(oldestMs, _cluster.Engine.Ready.GetOldestReadyDueMs(Queue));
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public sealed class MaintenancePauseTests : IDisposable
         Assert.Equal((2, 1), (_cluster.QueueView.ReadyCount, _cluster.QueueView.SucceededCount));
         Assert.Equal(
             new BlockedRun(BlockReason.MaintenancePause) { MaintenanceNote = "disk" },
-            _cluster.Engine.Queues.GetRunBlocker(2, KeyedEngine.Queue));
+            _cluster.Engine.Backlogs.GetRunBlocker(2, KeyedEngine.Queue));
         Resume();
         Assert.Equal([2, 3], _cluster.LeaseSeqs().Order());
     }

@@ -9,7 +9,9 @@ namespace Sched.Engine;
 /// head-of-line blocking, and other sessions lease them first. All sessions skip a run that is <i>held</i>, because it
 /// is about to be removed.
 /// </summary>
-internal sealed partial class ReadyRuns
+internal sealed class SkippedRuns(
+    ApplyContext entry, ChunkPool pool, RunTable runs, QueueTable queues, SavedStateTable savedStates,
+    FamilyTable families, BulkMarks marks, ReadyRuns ready)
 {
     private const long AvoidFailedSessionMs = 10_000;
 
@@ -27,11 +29,13 @@ internal sealed partial class ReadyRuns
     // Setting held runs aside leaves this much of an entry's budget to other queues.
     private const int MinWorkUnitsToHold = Limits.MaxWorkUnitsPerEntry / 2;
 
+    private readonly Subqueues _subqueues = ready.Subqueues;
+
     /// <summary>Finds the next run in a queue to lease to the session.</summary>
     public bool TryFindNextRun(QueueState queue, SessionState session, bool readsSavedState, out NextRun next)
     {
         PromoteSkippedRun(queue, session, readsSavedState);
-        while (TryFindNextRun(queue, out next))
+        while (ready.TryFindNextRun(queue, out next))
         {
             var ticket = next.Ticket;
             var isHeld = IsHeld(queue, ticket.Seq);
@@ -46,7 +50,7 @@ internal sealed partial class ReadyRuns
             var subqueue = GetOrAddSkippedSubqueue(queue, isHeld ? HeldRuns : isShared ? AllSessions : session.Number);
             if (isShared)
             {
-                CompactIfWasteful(subqueue, queue.ReadyCount);
+                _subqueues.CompactIfWasteful(subqueue, queue.ReadyCount);
             }
             else if (_subqueues[subqueue].Tickets.Count >= MaxSkippedPerSession
                 && CompactAndCountTickets(subqueue) >= MaxSkippedPerSession)
@@ -73,15 +77,15 @@ internal sealed partial class ReadyRuns
     {
         var eligibleCount = queue.ReadyCount - queue.KeyThrottledRunCount + additional;
         var hasSharedRuns = false;
-        for (var subqueue = queue.FirstSkippedSubqueueSlot; subqueue > 0;
-            subqueue = _subqueues.GetReadOnly(subqueue).NextSlotOfKey)
+        foreach (var subqueue in _subqueues.ListFrom(queue.FirstSkippedSubqueueSlot))
         {
-            ref readonly var row = ref _subqueues.GetReadOnly(subqueue);
+            ref readonly var row = ref _subqueues.Peek(subqueue);
             if (row.SkippingSessionId is AllSessions or HeldRuns && row.Tickets.Count > 0)
             {
                 // This subqueue is too long to count. If its first ticket is stale, a grant must drop that first.
                 var head = row.Tickets.First();
-                if (!IsInSubqueue(in head) || !MustStay(subqueue, queue, session, readsSavedState, in head, clockMs))
+                if (!_subqueues.IsValid(in head)
+                    || !MustStay(subqueue, queue, session, readsSavedState, in head, clockMs))
                 {
                     return true;
                 }
@@ -93,7 +97,7 @@ internal sealed partial class ReadyRuns
             var (skipped, throttled) = (0, 0);
             foreach (var ticket in row.Tickets)
             {
-                if (IsInSubqueue(in ticket))
+                if (_subqueues.IsValid(in ticket))
                 {
                     if (skipped == 0 && !MustSessionSkipRun(queue, session, readsSavedState, in ticket, clockMs))
                     {
@@ -101,7 +105,8 @@ internal sealed partial class ReadyRuns
                     }
 
                     skipped++;
-                    throttled += TryFindKey(queue, GetKeyHash(ticket.Seq), out var key) && key.IsThrottled ? 1 : 0;
+                    var keyHash = ready.Keys.GetHash(ticket.Seq);
+                    throttled += ready.Keys.TryFind(queue, keyHash, out var key) && key.IsThrottled ? 1 : 0;
                 }
             }
 
@@ -123,8 +128,8 @@ internal sealed partial class ReadyRuns
         {
             ref readonly var band = ref queue.ReadOnlyRow.BandsByPriority[priority];
             if (band.IsCreated
-                && (_subqueues.GetReadOnly(band.RequeuedSubqueueSlot).Tickets.Count > 0
-                    || GetCurrentSubqueue(queue, priority) >= 0))
+                && (_subqueues.Peek(band.RequeuedSubqueueSlot).Tickets.Count > 0
+                    || RoundRobin.GetCurrentSubqueue(queue, priority) >= 0))
             {
                 return true;
             }
@@ -139,7 +144,7 @@ internal sealed partial class ReadyRuns
     // Each subqueue keeps a run only for its own reason, so that a run with another reason blocks no run behind it.
     private bool MustStay(
         int subqueue, QueueState queue, SessionState session, bool readsSavedState, in Ticket ticket, long clockMs) =>
-        _subqueues.GetReadOnly(subqueue).SkippingSessionId == HeldRuns
+        _subqueues.Peek(subqueue).SkippingSessionId == HeldRuns
             ? IsHeld(queue, ticket.Seq)
             : MustSessionSkipRun(queue, session, readsSavedState, in ticket, clockMs);
 
@@ -172,7 +177,7 @@ internal sealed partial class ReadyRuns
         for (var isOffered = false; link > 0 && !isOffered;)
         {
             var subqueue = link;
-            if (TryPeekValidTicket(subqueue, out var head)
+            if (_subqueues.TryPeekValidTicket(subqueue, out var head)
                 && !MustStay(subqueue, queue, session, readsSavedState, in head, entry.ClockMs))
             {
                 _subqueues[subqueue].Tickets.RemoveFirst(pool);
@@ -186,8 +191,7 @@ internal sealed partial class ReadyRuns
             }
             else
             {
-                link = _subqueues[subqueue].NextSlotOfKey;
-                _subqueues.Remove(subqueue);
+                link = _subqueues.Remove(subqueue);
             }
         }
     }
@@ -196,13 +200,13 @@ internal sealed partial class ReadyRuns
     private int CompactAndCountTickets(int subqueue)
     {
         entry.SpendWorkUnits((int)Math.Min(_subqueues[subqueue].Tickets.Count, entry.WorkUnitsLeft));
-        RemoveStaleTickets(subqueue);
+        _subqueues.RemoveStaleTickets(subqueue);
         return (int)_subqueues[subqueue].Tickets.Count;
     }
 
     private int GetOrAddSkippedSubqueue(QueueState queue, uint session)
     {
-        for (var subqueue = queue.FirstSkippedSubqueueSlot; subqueue > 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
+        foreach (var subqueue in _subqueues.ListFrom(queue.FirstSkippedSubqueueSlot))
         {
             if (_subqueues[subqueue].SkippingSessionId == session)
             {
@@ -210,20 +214,9 @@ internal sealed partial class ReadyRuns
             }
         }
 
-        var added = SubqueueRow.CreateInTable(_subqueues, NoKey, priority: 0);
+        var added = SubqueueRow.CreateInTable(_subqueues.Rows, FairnessKeys.NoKey, priority: 0);
         (_subqueues[added].SkippingSessionId, _subqueues[added].NextSlotOfKey) =
             (session, queue.FirstSkippedSubqueueSlot);
         return queue.FirstSkippedSubqueueSlot = added;
-    }
-
-    private void DropSkippedSubqueues(QueueState queue)
-    {
-        while (queue.FirstSkippedSubqueueSlot > 0)
-        {
-            var subqueue = queue.FirstSkippedSubqueueSlot;
-            queue.FirstSkippedSubqueueSlot = _subqueues[subqueue].NextSlotOfKey;
-            _subqueues[subqueue].Tickets.Clear(pool);
-            _subqueues.Remove(subqueue);
-        }
     }
 }

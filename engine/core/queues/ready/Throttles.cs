@@ -5,11 +5,13 @@ namespace Sched.Engine;
 /// leases spends no time on it. It is added back when a lease ends, its rate allows another lease, or its limit is
 /// raised.
 /// </summary>
-internal sealed partial class ReadyRuns : ITimedPart
+internal sealed class Throttles(
+    ApplyContext entry, RunTable runs, QueueTable queues, FairnessKeys keys, KeyLines lines,
+    Subqueues subqueues, RoundRobin roundRobin) : ITimedPart
 {
     // Timers for rate-limited queues and keys: the steady clock time at which each may lease again. Key 0 stands for
     // the queue itself.
-    private readonly SortedSet<(long AtMs, uint Queue, long Key)> _throttleTimers = [];
+    private readonly SortedSet<(long AtMs, uint Queue, long Key)> _timers = [];
 
     // Always false, because timers that were not processed remain due and are reported through NextDueMs.
     public bool HasLeftoverWork => false;
@@ -18,7 +20,16 @@ internal sealed partial class ReadyRuns : ITimedPart
     /// The next time that a queue or key stops being throttled; <see cref="long.MaxValue"/> for none.
     /// </summary>
     public long NextDueMs =>
-        _throttleTimers.Count > 0 ? _throttleTimers.Min.AtMs + entry.ClockCorrectionMs : long.MaxValue;
+        _timers.Count > 0 ? _timers.Min.AtMs + entry.ClockCorrectionMs : long.MaxValue;
+
+    /// <summary>Notifies the leader if the queue now has runs to lease and had none before.</summary>
+    public void NotifyIfGrantable(QueueState queue, bool wasGrantable)
+    {
+        if (!wasGrantable && queue.LeasableCount > 0)
+        {
+            entry.Effects.NewlyLeasableQueues.Add(queue.Number);
+        }
+    }
 
     /// <summary>Counts a new lease towards the limits.</summary>
     public void ChargeLeaseToLimits(QueueState queue, int key)
@@ -26,9 +37,9 @@ internal sealed partial class ReadyRuns : ITimedPart
         queue.AdjustRunCount(RunState.Leased, 1);
         queue.LeaseRateLimiter.ConsumePermits(queue.Limits.WholeQueue.Rate, entry.SteadyMs);
         ThrottleQueueIfOverRate(queue);
-        if (key != NoKey)
+        if (key != FairnessKeys.NoKey)
         {
-            ref var row = ref _keyRows[key];
+            ref var row = ref keys[key];
             row.LeasedCount++;
             row.LeaseRateLimiter.ConsumePermits(queue.GetKeyLimit(row.KeyHash).Rate, entry.SteadyMs);
 
@@ -47,10 +58,10 @@ internal sealed partial class ReadyRuns : ITimedPart
     {
         var wasGrantable = queue.LeasableCount > 0;
         queue.AdjustRunCount(RunState.Leased, -leases);
-        if (key != NoKey)
+        if (key != FairnessKeys.NoKey)
         {
-            _keyRows[key].LeasedCount--;
-            Invariant.Holds(_keyRows[key].LeasedCount >= 0);
+            keys[key].LeasedCount--;
+            Invariant.Holds(keys[key].LeasedCount >= 0);
             RecheckKeyThrottle(queue, key);
         }
 
@@ -59,18 +70,8 @@ internal sealed partial class ReadyRuns : ITimedPart
 
     public void SetQueueLimits(QueueState queue, in QueueLimits limits)
     {
-        if (queue.Limits == limits)
-        {
-            return;
-        }
-
-        if (queue.Limits.PerKey != limits.PerKey && _keyRows.Count > 0)
-        {
-            RequestLimitScan(queue);
-        }
-
         var wasGrantable = queue.LeasableCount > 0;
-        _throttleTimers.Remove((queue.ThrottledUntilMs, queue.Number, 0));
+        _timers.Remove((queue.ThrottledUntilMs, queue.Number, 0));
         queue.ThrottledUntilMs = 0;
         queue.Limits = limits;
         queue.LeaseRateLimiter.ChangeRate(limits.WholeQueue.Rate, entry.SteadyMs);
@@ -91,8 +92,8 @@ internal sealed partial class ReadyRuns : ITimedPart
                 return false;
             }
 
-            var timer = _throttleTimers.Min;
-            _throttleTimers.Remove(timer);
+            var timer = _timers.Min;
+            _timers.Remove(timer);
             var queue = queues[timer.Queue];
             var wasGrantable = queue.LeasableCount > 0;
             OnThrottleTimer(queue, timer.Key);
@@ -102,38 +103,24 @@ internal sealed partial class ReadyRuns : ITimedPart
         return true;
     }
 
-    private void ThrottleQueueIfOverRate(QueueState queue)
-    {
-        if (queue.ThrottledUntilMs == 0
-            && !queue.LeaseRateLimiter.CanAcquire(queue.Limits.WholeQueue.Rate, entry.SteadyMs))
-        {
-            queue.ThrottledUntilMs = queue.LeaseRateLimiter.GetNextAllowedMs(queue.Limits.WholeQueue.Rate);
-            _throttleTimers.Add((queue.ThrottledUntilMs, queue.Number, 0));
-        }
-    }
-
     /// <summary>Whether a run of this key may be leased now. Throttles the key if it has reached its limit.</summary>
-    private bool TryPassKeyLimits(QueueState queue, int key)
+    public bool TryPassKeyLimits(QueueState queue, int key)
     {
-        if (key == NoKey)
+        if (key == FairnessKeys.NoKey)
         {
             return true;
         }
 
         ThrottleKeyIfAtLimit(queue, key);
-        return !_keyRows[key].IsThrottled;
+        return !keys[key].IsThrottled;
     }
 
-    private bool CanKeyLease(QueueState queue, in FairnessKeyRow key) =>
-        queue.GetKeySettings(key.KeyHash) is { IsPaused: false } settings
-        && IsKeyWithinLimit(settings.Override.GetEffectiveLimit(queue.Limits.PerKey), in key);
-
-    private bool IsKeyWithinLimit(in RunLimit limit, in FairnessKeyRow key) =>
+    public bool IsKeyWithinLimit(in RunLimit limit, in FairnessKeyRow key) =>
         limit.HasCapacityFor(key.LeasedCount) && key.LeaseRateLimiter.CanAcquire(limit.Rate, entry.SteadyMs);
 
-    private void ThrottleKeyIfAtLimit(QueueState queue, int key)
+    public void ThrottleKeyIfAtLimit(QueueState queue, int key)
     {
-        ref var row = ref _keyRows[key];
+        ref var row = ref keys[key];
         if (row.IsThrottled || CanKeyLease(queue, in row))
         {
             return;
@@ -141,27 +128,27 @@ internal sealed partial class ReadyRuns : ITimedPart
 
         row.IsThrottled = true;
         queue.KeyThrottledRunCount += row.ReadyCount;
-        for (var subqueue = row.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
+        foreach (var subqueue in subqueues.ListFrom(row.FirstSubqueueSlot))
         {
-            RemoveFromRoundRobin(queue, subqueue);
+            roundRobin.Remove(queue, subqueue);
         }
 
         ScheduleRateRecheck(queue, ref row);
     }
 
     /// <summary>Rechecks a key after a change that may unthrottle it or make it idle.</summary>
-    private void RecheckKeyThrottle(QueueState queue, int key)
+    public void RecheckKeyThrottle(QueueState queue, int key)
     {
-        ref var row = ref _keyRows[key];
+        ref var row = ref keys[key];
         if (row.IsThrottled && CanKeyLease(queue, in row))
         {
             row.IsThrottled = false;
             queue.KeyThrottledRunCount -= row.ReadyCount;
-            for (var subqueue = row.FirstSubqueueSlot; subqueue >= 0; subqueue = _subqueues[subqueue].NextSlotOfKey)
+            foreach (var subqueue in subqueues.ListFrom(row.FirstSubqueueSlot))
             {
-                if (_subqueues[subqueue].Tickets.Count > 0)
+                if (subqueues[subqueue].Tickets.Count > 0)
                 {
-                    AddToRoundRobin(queue, subqueue);
+                    roundRobin.Add(queue, subqueue);
                 }
             }
         }
@@ -172,6 +159,69 @@ internal sealed partial class ReadyRuns : ITimedPart
 
         RemoveKeyIfIdle(queue, key);
     }
+
+    /// <summary>
+    /// Removes a key that has no runs. A rate-limited key is kept until its burst capacity has refilled, because
+    /// otherwise a client could reset the limit by briefly going idle.
+    /// </summary>
+    public void RemoveKeyIfIdle(QueueState queue, int key)
+    {
+        ref var row = ref keys[key];
+        if (row.ReadyCount > 0)
+        {
+            return;
+        }
+
+        while (row.FirstSubqueueSlot >= 0)
+        {
+            roundRobin.Remove(queue, row.FirstSubqueueSlot);
+            row.FirstSubqueueSlot = subqueues.Remove(row.FirstSubqueueSlot);
+        }
+
+        if (row.LeasedCount > 0 || lines.Peek(row.KeyHash).LeasableSeq != 0)
+        {
+            return;
+        }
+
+        if (queue.GetKeyLimit(row.KeyHash).Rate.IsSet && row.LeaseRateLimiter.BucketFullAtMs > entry.SteadyMs)
+        {
+            SetKeyTimer(ref row, row.LeaseRateLimiter.BucketFullAtMs);
+            return;
+        }
+
+        _timers.Remove((row.RateRecheckAtMs, row.QueueId, row.KeyHash));
+        keys.Remove(key);
+    }
+
+    /// <summary>Derives the timers from the rows of the queues and keys, after a snapshot was read.</summary>
+    public void RestoreTimers()
+    {
+        _timers.UnionWith(
+            from queue in queues.All
+            where queue.ThrottledUntilMs > 0
+            select (queue.ThrottledUntilMs, queue.Number, 0L));
+        for (var slot = keys.FindNextUsedSlot(0); slot >= 0; slot = keys.FindNextUsedSlot(slot + 1))
+        {
+            if (keys.Peek(slot) is { RateRecheckAtMs: > 0 } key)
+            {
+                _timers.Add((key.RateRecheckAtMs, key.QueueId, key.KeyHash));
+            }
+        }
+    }
+
+    private void ThrottleQueueIfOverRate(QueueState queue)
+    {
+        if (queue.ThrottledUntilMs == 0
+            && !queue.LeaseRateLimiter.CanAcquire(queue.Limits.WholeQueue.Rate, entry.SteadyMs))
+        {
+            queue.ThrottledUntilMs = queue.LeaseRateLimiter.GetNextAllowedMs(queue.Limits.WholeQueue.Rate);
+            _timers.Add((queue.ThrottledUntilMs, queue.Number, 0));
+        }
+    }
+
+    private bool CanKeyLease(QueueState queue, in FairnessKeyRow key) =>
+        queue.GetKeySettings(key.KeyHash) is { IsPaused: false } settings
+        && IsKeyWithinLimit(settings.Override.GetEffectiveLimit(queue.Limits.PerKey), in key);
 
     // Only rate limits need a timer: a key is also checked when a lease or a pause ends.
     private void ScheduleRateRecheck(QueueState queue, ref FairnessKeyRow key)
@@ -187,9 +237,9 @@ internal sealed partial class ReadyRuns : ITimedPart
     {
         if (key.RateRecheckAtMs == 0 || key.RateRecheckAtMs > atMs)
         {
-            _throttleTimers.Remove((key.RateRecheckAtMs, key.QueueId, key.KeyHash));
+            _timers.Remove((key.RateRecheckAtMs, key.QueueId, key.KeyHash));
             key.RateRecheckAtMs = atMs;
-            _throttleTimers.Add((atMs, key.QueueId, key.KeyHash));
+            _timers.Add((atMs, key.QueueId, key.KeyHash));
         }
     }
 
@@ -202,46 +252,9 @@ internal sealed partial class ReadyRuns : ITimedPart
             return;
         }
 
-        var isKnown = _keySlotByHash.TryGetSlot(keyHash, out var key);
+        var isKnown = keys.TryGetSlot(keyHash, out var key);
         Invariant.Holds(isKnown);
-        _keyRows[key].RateRecheckAtMs = 0;
+        keys[key].RateRecheckAtMs = 0;
         RecheckKeyThrottle(queue, key);
-    }
-
-    /// <summary>
-    /// Removes a key that has no runs. A rate-limited key is kept until its burst capacity has refilled, because
-    /// otherwise a client could reset the limit by briefly going idle.
-    /// </summary>
-    private void RemoveKeyIfIdle(QueueState queue, int key)
-    {
-        ref var row = ref _keyRows[key];
-        if (row.ReadyCount > 0)
-        {
-            return;
-        }
-
-        while (row.FirstSubqueueSlot >= 0)
-        {
-            var subqueue = row.FirstSubqueueSlot;
-            row.FirstSubqueueSlot = _subqueues[subqueue].NextSlotOfKey;
-            RemoveFromRoundRobin(queue, subqueue);
-            _subqueues[subqueue].Tickets.Clear(pool);
-            _subqueues.Remove(subqueue);
-        }
-
-        if (row.LeasedCount > 0 || PeekOrderedKey(row.KeyHash).LeasableSeq != 0)
-        {
-            return;
-        }
-
-        if (queue.GetKeyLimit(row.KeyHash).Rate.IsSet && row.LeaseRateLimiter.BucketFullAtMs > entry.SteadyMs)
-        {
-            SetKeyTimer(ref row, row.LeaseRateLimiter.BucketFullAtMs);
-            return;
-        }
-
-        _throttleTimers.Remove((row.RateRecheckAtMs, row.QueueId, row.KeyHash));
-        _keySlotByHash.Remove(row.KeyHash);
-        _keyRows.Remove(key);
     }
 }
