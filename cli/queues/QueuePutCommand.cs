@@ -4,10 +4,7 @@ using Sched.Sdk;
 
 namespace Sched.Cli.Queues;
 
-/// <summary>
-/// <c>queue put</c>: creates a queue or changes the given settings. It reads the current policy first, because an
-/// option such as <c>--burst</c> is only part of a setting, and a leader of 1.0.0-rc.2 resets what a put omits.
-/// </summary>
+/// <summary><c>queue put</c>: creates a queue or changes the given settings.</summary>
 internal sealed class QueuePutCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "The queue's name." };
@@ -66,6 +63,18 @@ internal sealed class QueuePutCommand
 
     private readonly Option<bool> _ordered = new("--ordered") { Description = "Same as --ordering block." };
 
+    private readonly Option<string[]> _unset = CheckedOption.Choices(
+        "--unset",
+        "SETTING",
+        "Reset one setting to its default. Name its option without the dashes, such as rate or max-attempts. Can be "
+        + "repeated.",
+        ("max-attempts", "retry.max_attempts"), ("backoff", "retry.backoff"), ("backoff-max", "retry.backoff_max"),
+        ("retry-delays", "retry.delays"), ("max-age", "retry.max_age"), ("run-timeout", "run_timeout"),
+        ("max-concurrency", "limits.max_concurrency"), ("rate", "limits.rate"),
+        ("key-max-concurrency", "limits.max_concurrency_per_key"), ("key-rate", "limits.key_rate"),
+        ("retention", "retention.succeeded"), ("failed-retention", "retention.failed"), ("aging", "aging"),
+        ("max-handler-pause", "max_handler_pause"));
+
     private readonly Option<bool> _reset = new("--reset")
     {
         Description = "Reset omitted settings to their defaults, and remove the limits that an application declared. "
@@ -82,13 +91,7 @@ internal sealed class QueuePutCommand
         command.AddOptions(options.All());
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
-            var name = parsed.GetValue(options._name)!;
-            var rules = options.Read(parsed, new QueuePolicy());
-            if (!parsed.GetValue(options._reset) && await FindAsync(context, name, stop) is { } present)
-            {
-                rules = options.Read(parsed, present);
-            }
-
+            var (name, rules) = (parsed.GetValue(options._name)!, options.Read(parsed));
             var revision = await context.CallAsync(client => client.Admin.PutQueueAsync(name, rules, stop));
             PutResultPrinter.Print(context.Printer, name, revision);
         });
@@ -98,34 +101,28 @@ internal sealed class QueuePutCommand
     private IEnumerable<Option> All() =>
     [
         .. _retry.All, _runTimeout, _inFlight, _rate, _burst, _maxConcurrencyPerKey, _keyRate, _keyBurst, _keep,
-        _failedRetention, _aging, _maxHandlerPause, _ordering, _ordered, _reset,
+        _failedRetention, _aging, _maxHandlerPause, _ordering, _ordered, _unset, _reset,
     ];
 
-    private static async Task<QueuePolicy?> FindAsync(CommandContext context, string name, CancellationToken stop)
+    private QueuePolicy Read(ParseResult parsed)
     {
-        var queues = await context.CallAsync(client => client.Admin.ListQueuesAsync(stop));
-        return queues.FirstOrDefault(queue => queue.Name == name)?.Policy;
-    }
-
-    private QueuePolicy Read(ParseResult parsed, QueuePolicy present)
-    {
-        var known = present.Limits ?? new QueueLimits();
         var limits = new QueueLimits
         {
-            MaxConcurrency = parsed.GetValue(_inFlight) ?? known.MaxConcurrency,
-            Rate = CheckedOption.ReadRate(parsed, _rate, _burst) ?? known.Rate,
-            MaxConcurrencyPerKey = parsed.GetValue(_maxConcurrencyPerKey) ?? known.MaxConcurrencyPerKey,
-            KeyRate = CheckedOption.ReadRate(parsed, _keyRate, _keyBurst) ?? known.KeyRate,
+            MaxConcurrency = parsed.GetValue(_inFlight),
+            Rate = CheckedOption.ReadRate(parsed, _rate, _burst),
+            MaxConcurrencyPerKey = parsed.GetValue(_maxConcurrencyPerKey),
+            KeyRate = CheckedOption.ReadRate(parsed, _keyRate, _keyBurst),
         };
-        var policy = present with
+        var policy = new QueuePolicy
         {
-            Retry = _retry.Read(parsed, present.Retry),
-            RunTimeout = parsed.GetValue(_runTimeout) ?? present.RunTimeout,
+            Retry = _retry.Read(parsed),
+            RunTimeout = parsed.GetValue(_runTimeout),
             Limits = limits == new QueueLimits() ? null : limits,
-            SucceededRetention = parsed.GetValue(_keep) ?? present.SucceededRetention,
-            FailedRetention = parsed.GetValue(_failedRetention) ?? present.FailedRetention,
-            Aging = parsed.GetValue(_aging) ?? present.Aging,
-            MaxHandlerPause = parsed.GetValue(_maxHandlerPause) ?? present.MaxHandlerPause,
+            SucceededRetention = parsed.GetValue(_keep),
+            FailedRetention = parsed.GetValue(_failedRetention),
+            Aging = parsed.GetValue(_aging),
+            MaxHandlerPause = parsed.GetValue(_maxHandlerPause),
+            Reset = parsed.GetValue(_unset) ?? [],
             ResetDeclaredLimits = parsed.GetValue(_reset),
         };
         return ReadOrdering(parsed) is { } ordering ? policy with { Ordering = ordering } : policy;

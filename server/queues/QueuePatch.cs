@@ -18,7 +18,7 @@ internal static class QueuePatch
 
     private static readonly string[] Groups = ["retry", "limits", "retention"];
 
-    /// <summary>All names for <see cref="PutQueueRequest.Reset"/>.</summary>
+    /// <summary>The names of the settings in <see cref="PutQueueRequest.Reset"/>.</summary>
     public static IReadOnlyList<string> ResettablePaths { get; } =
     [
         .. Settings,
@@ -38,7 +38,8 @@ internal static class QueuePatch
         var emptyGroups = Groups.Where(name => FindField(name).Accessor.GetValue(put) is IMessage group
             && group.CalculateSize() == 0
             && !put.Reset.Any(path => path.StartsWith($"{name}.", StringComparison.Ordinal)));
-        foreach (var path in put.ResetDeclaredLimits ? Settings : put.Reset.Concat(emptyGroups))
+        var resetsAll = put.ResetDeclaredLimits || put.Reset.Contains("*");
+        foreach (var path in resetsAll ? Settings : put.Reset.Intersect(ResettablePaths).Concat(emptyGroups))
         {
             var names = path.Split('.');
             var owner = names.Length == 1 ? whole : (IMessage?)FindField(names[0]).Accessor.GetValue(whole);

@@ -36,7 +36,7 @@ internal static class QueueRequests
         | FieldValidator.ValidateRange(
             "max_handler_pause", request.MaxHandlerPause, FieldRanges.PutQueueRequest.MaxHandlerPause)
         | PolicyValidator.ValidateEnum("ordering", request.Ordering)
-        | (request.Reset.All(QueuePatch.ResettablePaths.Contains)
+        | (request.Reset.All(static name => name is "" or "*" || QueuePatch.ResettablePaths.Contains(name))
             ? null
             : ApiErrors.InvalidField("reset", $"it can only name {string.Join(", ", QueuePatch.ResettablePaths)}."));
 }

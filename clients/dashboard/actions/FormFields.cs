@@ -12,6 +12,9 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     /// <summary>The field name of the submit button, present in every submission.</summary>
     private const string Button = "do";
 
+    /// <summary>Starts the name of a hidden field with the text that a field had when the form was opened.</summary>
+    private const string OriginalPrefix = "was-";
+
     // Normalizes line endings, because HTML forms send "\r\n".
     private readonly Dictionary<string, string> _sent = sent.ToDictionary(
         static field => field.Key,
@@ -20,6 +23,7 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
 
     private readonly Dictionary<string, string> _texts = [];
     private readonly Dictionary<string, string> _wrong = [];
+    private readonly Dictionary<string, string> _originals = [];
 
     /// <summary>False if the form has not been submitted yet.</summary>
     public bool IsSent => _sent.ContainsKey(Button);
@@ -30,10 +34,17 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     public IEnumerable<(string Name, string Value)> Sent =>
         _sent.Where(static each => each.Key != "namespace").Select(static each => (each.Key, each.Value));
 
+    /// <summary>The hidden fields that <see cref="IsChanged"/> needs in a submission.</summary>
+    public IEnumerable<(string Name, string Value)> Originals =>
+        _originals.Select(static each => (OriginalPrefix + each.Key, each.Value));
+
     public string this[string name] => _texts.GetValueOrDefault(name) ?? _sent.GetValueOrDefault(name, "");
 
     /// <summary>A field's validation error; empty if it is valid.</summary>
     public string WrongIn(string name) => _wrong.GetValueOrDefault(name, "");
+
+    /// <summary>Whether the user has edited a field that was read, even if its value has changed meanwhile.</summary>
+    public bool IsChanged(string name) => _texts[name] != _originals[name];
 
     public void Reject(string name, string whatToDo) => _wrong.TryAdd(name, whatToDo);
 
@@ -52,7 +63,7 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     {
         var text = textOf(present);
         var typed = IsSent || _sent.ContainsKey(name) ? _sent.GetValueOrDefault(name, "").Trim() : text;
-        _texts[name] = typed;
+        (_texts[name], _originals[name]) = (typed, _sent.GetValueOrDefault(OriginalPrefix + name, text));
         if (typed == text.Trim())
         {
             return present;

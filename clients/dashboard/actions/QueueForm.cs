@@ -2,7 +2,7 @@ using Sched.Sdk;
 
 namespace Sched.Dashboard;
 
-/// <summary>The form for a queue's policy. An empty field leaves that setting unset.</summary>
+/// <summary>The form for a queue's policy. It changes only the edited settings. An empty field resets one.</summary>
 public sealed class QueueForm
 {
     private const string RateForms = "Enter a number of jobs and a period, such as 50/s, 5/m or 1/10m.";
@@ -10,51 +10,84 @@ public sealed class QueueForm
     private static readonly string[] Rare =
         ["burst", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging", "handlerpause"];
 
-    private readonly QueuePolicy _present;
+    // The edited settings. The put resets them, and then sets those that have a value.
+    private readonly List<string> _changed = [];
 
     public QueueForm(QueueInfo queue, FormFields fields)
     {
-        (_present, Fields) = (queue.Policy, fields);
-        var (known, retry) = (_present.Limits ?? new QueueLimits(), ReadRetry(_present.Retry ?? new RetryPolicy()));
-        var limits = known with
+        Fields = fields;
+        var present = queue.Policy;
+        var runTimeout = fields.Optional(
+            "maxrun", present.RunTimeout, DurationFormat.Of,
+            static text => InputParser.Limit(text) is { } span
+                && (span == Timeout.InfiniteTimeSpan || FieldRanges.PutQueueRequest.RunTimeout.Contains(span))
+                ? span : null,
+            $"Enter a duration from {FieldRanges.PutQueueRequest.RunTimeout}, or none.");
+        var policy = new QueuePolicy
         {
-            MaxConcurrency = fields.Number("flight", known.MaxConcurrency, FieldRanges.QueueLimits.MaxConcurrency),
-            Rate = ReadRate("rate", "burst", known.Rate),
-            MaxConcurrencyPerKey = fields.Number(
-                "keyflight", known.MaxConcurrencyPerKey, FieldRanges.QueueLimits.MaxConcurrencyPerKey),
-            KeyRate = ReadRate("keyrate", "keyburst", known.KeyRate),
+            Limits = ReadLimits(present.Limits ?? new QueueLimits()),
+            Retry = ReadRetry(present.Retry ?? new RetryPolicy()),
+            RunTimeout = IfChanged("run_timeout", runTimeout, "maxrun"),
+            SucceededRetention = ReadSpan(
+                "retention.succeeded", "keep", present.SucceededRetention, FieldRanges.RetentionPolicy.Succeeded),
+            FailedRetention = ReadSpan(
+                "retention.failed", "keepfailed", present.FailedRetention, FieldRanges.RetentionPolicy.Failed),
+            Aging = ReadSpan("aging", "aging", present.Aging, FieldRanges.PutQueueRequest.Aging),
+            MaxHandlerPause = ReadSpan(
+                "max_handler_pause", "handlerpause", present.MaxHandlerPause,
+                FieldRanges.PutQueueRequest.MaxHandlerPause),
+            Reset = _changed,
         };
-        Result = _present with
-        {
-            Limits = limits == new QueueLimits() ? null : limits,
-            Retry = _present.Retry is null && retry == new RetryPolicy { MaxAttempts = new RetryPolicy().MaxAttempts }
-                ? null
-                : retry,
-            RunTimeout = fields.Optional(
-                "maxrun", _present.RunTimeout, DurationFormat.Of,
-                static text => InputParser.Limit(text) is { } span
-                    && (span == Timeout.InfiniteTimeSpan || FieldRanges.PutQueueRequest.RunTimeout.Contains(span))
-                    ? span : null,
-                $"Enter a duration from {FieldRanges.PutQueueRequest.RunTimeout}, or none."),
-            SucceededRetention = fields.Span(
-                "keep", _present.SucceededRetention, FieldRanges.RetentionPolicy.Succeeded),
-            FailedRetention = fields.Span("keepfailed", _present.FailedRetention, FieldRanges.RetentionPolicy.Failed),
-            Aging = fields.Span("aging", _present.Aging, FieldRanges.PutQueueRequest.Aging),
-            MaxHandlerPause = fields.Span(
-                "handlerpause", _present.MaxHandlerPause, FieldRanges.PutQueueRequest.MaxHandlerPause),
-            Ordering = fields.Choice("ordering", _present.Ordering),
-        };
+        var ordering = fields.Choice("ordering", present.Ordering);
+        Result = fields["ordering"].Length > 0 && fields.IsChanged("ordering")
+            ? policy with { Ordering = ordering }
+            : policy;
     }
 
     public FormFields Fields { get; }
 
-    /// <summary>The policy entered in the form.</summary>
+    /// <summary>The changes entered in the form.</summary>
     public QueuePolicy Result { get; }
 
     /// <summary>True if an advanced setting is invalid.</summary>
     public bool HasWrongRare => Rare.Any(name => Fields.WrongIn(name).Length > 0);
 
-    private RateLimit? ReadRate(string name, string burst, RateLimit? present)
+    private T? IfChanged<T>(string setting, T? value, params string[] names)
+    {
+        if (!names.Any(Fields.IsChanged))
+        {
+            return default;
+        }
+
+        _changed.Add(setting);
+        return value;
+    }
+
+    private TimeSpan? ReadSpan(string setting, string name, TimeSpan? present, DurationRange range) =>
+        IfChanged(setting, Fields.Span(name, present, range), name);
+
+    private int? ReadNumber(string setting, string name, int? present, NumberRange range) =>
+        IfChanged(setting, Fields.Number(name, present, range), name);
+
+    // An empty group would reset all of its settings.
+    private bool HasChanged(string group) => _changed.Any(each => each.StartsWith(group, StringComparison.Ordinal));
+
+    private QueueLimits? ReadLimits(QueueLimits present)
+    {
+        var limits = new QueueLimits
+        {
+            MaxConcurrency = ReadNumber(
+                "limits.max_concurrency", "flight", present.MaxConcurrency, FieldRanges.QueueLimits.MaxConcurrency),
+            Rate = ReadRate("limits.rate", "rate", "burst", present.Rate),
+            MaxConcurrencyPerKey = ReadNumber(
+                "limits.max_concurrency_per_key", "keyflight", present.MaxConcurrencyPerKey,
+                FieldRanges.QueueLimits.MaxConcurrencyPerKey),
+            KeyRate = ReadRate("limits.key_rate", "keyrate", "keyburst", present.KeyRate),
+        };
+        return HasChanged("limits.") ? limits : null;
+    }
+
+    private RateLimit? ReadRate(string setting, string name, string burst, RateLimit? present)
     {
         var rate = Fields.Optional(
             name, present, InputParser.Of,
@@ -68,31 +101,31 @@ public sealed class QueueForm
             Fields.Reject(burst, "A burst requires a rate limit. Set one, or leave this field empty.");
         }
 
-        return rate is null ? null : rate with { Burst = together ?? 1 };
+        return IfChanged(setting, rate is null ? null : rate with { Burst = together ?? 1 }, name, burst);
     }
 
-    private RetryPolicy ReadRetry(RetryPolicy present)
+    private RetryPolicy? ReadRetry(RetryPolicy present)
     {
-        var rule = present with
+        var attempts =
+            ReadNumber("retry.max_attempts", "attempts", present.MaxAttempts, FieldRanges.RetryPolicy.MaxAttempts);
+        var delays = Fields.Read(
+            "delays", present.Delays,
+            static delays => string.Join(", ", delays.Select(static pause => DurationFormat.Of(pause))), ReadDelays,
+            $"Enter up to {FieldRanges.RetryPolicy.DelaysLength.Max} comma-separated durations, such as 10s, 1m, 1h.");
+        var rule = new RetryPolicy
         {
-            MaxAttempts = Fields.Number("attempts", present.MaxAttempts, FieldRanges.RetryPolicy.MaxAttempts)
-                ?? new RetryPolicy().MaxAttempts,
-            Backoff = Fields.Span("backoff", present.Backoff, FieldRanges.RetryPolicy.Backoff),
-            BackoffMax = Fields.Span("backoffmax", present.BackoffMax, FieldRanges.RetryPolicy.BackoffMax),
-            Delays = Fields.Read(
-                "delays", present.Delays, static delays => string.Join(", ", delays.Select(
-                    static pause => DurationFormat.Of(pause))),
-                ReadDelays,
-                $"Enter up to {FieldRanges.RetryPolicy.DelaysLength.Max} comma-separated durations, such as "
-                + "10s, 1m, 1h."),
-            MaxAge = Fields.Span("maxage", present.MaxAge, FieldRanges.RetryPolicy.MaxAge),
+            Backoff = ReadSpan("retry.backoff", "backoff", present.Backoff, FieldRanges.RetryPolicy.Backoff),
+            BackoffMax =
+                ReadSpan("retry.backoff_max", "backoffmax", present.BackoffMax, FieldRanges.RetryPolicy.BackoffMax),
+            Delays = IfChanged("retry.delays", delays, "delays") ?? [],
+            MaxAge = ReadSpan("retry.max_age", "maxage", present.MaxAge, FieldRanges.RetryPolicy.MaxAge),
         };
-        if (rule.Delays.Count > 0 && (rule.Backoff ?? rule.BackoffMax) is not null)
+        if (delays.Count > 0 && (Fields["backoff"].Length > 0 || Fields["backoffmax"].Length > 0))
         {
             Fields.Reject("delays", "Retry delays and backoff are mutually exclusive. Clear one of them.");
         }
 
-        return rule;
+        return !HasChanged("retry.") ? null : attempts is { } count ? rule with { MaxAttempts = count } : rule;
     }
 
     private static (bool IsCorrect, IReadOnlyList<TimeSpan> Delays) ReadDelays(string text)

@@ -97,11 +97,15 @@ addEventListener("change", change => {
     const words = all("[data-word]:checked", form).map(choice => choice.dataset.word).filter(Boolean);
     const fields = all("[data-option]", form);
     const isQuestion = form.closest("dialog");
-    const isReset = !isQuestion && fields.some(field => field.defaultValue && !field.value);
-    const options = fields.filter(field => field.value && (isQuestion || isReset || field.value !== field.defaultValue))
+    // A burst is a part of its rate.
+    const settingOf = field => field.dataset.option.replace("burst", "rate");
+    const changed = fields.filter(field => field.value !== field.defaultValue).map(settingOf);
+    const options = fields.filter(field => field.value && (isQuestion || changed.includes(settingOf(field))))
       .flatMap(field => ("many" in field.dataset ? field.value.split(/[ ,]+/) : [valueOf(field)])
         .map(value => `${field.dataset.option} ${quote(value)}`.trim()));
-    one(".cmd code", form).textContent = [form.dataset.command, isReset && "--reset", ...options, ...words].filter(Boolean).join(" ");
+    const unset = fields.filter(field => !isQuestion && field.defaultValue && !field.value && settingOf(field) === field.dataset.option)
+      .map(field => `--unset ${field.dataset.option.slice(2)}`);
+    one(".cmd code", form).textContent = [form.dataset.command, ...options, ...unset, ...words].filter(Boolean).join(" ");
   }
 });
 

@@ -329,13 +329,10 @@ public sealed class CommandTests
         Assert.Equal("10m", rate.GetProperty("period").GetString());
         Assert.Equal(0, await terminal.RunAsync("queue resume sms"));
 
-        // Omitted options keep their values.
-        Assert.Equal(0, await terminal.RunAsync("queue put sms --max-concurrency 2"));
-        Assert.Equal((2, 100), (put.Limits.MaxConcurrency, put.Limits.Rate.Count));
         Assert.Equal(0, await terminal.RunAsync("queue put sms --max-concurrency 2 --reset"));
         Assert.Null(put.Limits.Rate);
         Assert.True(put.ResetDeclaredLimits);
-        Assert.Equal(["ListQueues", "PutQueue", "PauseQueue", "ListQueues", "ListQueues", "ResumeQueue"], methods[..6]);
+        Assert.Equal(["PutQueue", "PauseQueue", "ListQueues", "ListQueues", "ResumeQueue", "PutQueue"], methods);
     }
 
     [Fact]

@@ -87,10 +87,10 @@ public sealed class KeyCommandTests
     }
 
     [Theory]
-    [InlineData("queue put sync --max-concurrency 2", 300L)]
+    [InlineData("queue put sync --max-concurrency 2", null)]
     [InlineData("queue put sync --max-handler-pause 2m", 120L)]
     [InlineData("queue put sync --reset", null)]
-    public async Task Queue_put_keeps_the_max_handler_pause_unless_it_is_set_or_reset(string line, long? seconds) =>
+    public async Task Queue_put_sends_the_max_handler_pause_only_if_it_is_given(string line, long? seconds) =>
         Assert.Equal(seconds, (await SendAsync<PutQueueRequest>(line)).MaxHandlerPause?.Seconds);
 
     [Fact]

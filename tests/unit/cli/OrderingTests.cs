@@ -7,7 +7,7 @@ namespace Sched.Tests.Cli;
 public sealed class OrderingTests
 {
     [Theory]
-    [InlineData("--aging 1m", Ordering.Continue)]
+    [InlineData("--aging 1m", Ordering.Unspecified)]
     [InlineData("--ordered", Ordering.Block)]
     [InlineData("--ordering block", Ordering.Block)]
     [InlineData("--ordering none", Ordering.None)]
@@ -16,11 +16,10 @@ public sealed class OrderingTests
     public async Task Queue_put_keeps_the_ordering_unless_one_option_changes_it(string options, Ordering? expected)
     {
         var (terminal, sent) = (new Terminal(), (Ordering?)null);
-        var queue = new Queue { Name = "accounts", Ordering = Ordering.Continue };
         terminal.Cluster.Serve = call =>
         {
-            sent = call.Method == "PutQueue" ? call.Request<PutQueueRequest>().Ordering : sent;
-            return call.Method == "PutQueue" ? new PutQueueResponse() : new ListQueuesResponse { Queues = { queue } };
+            sent = call.Request<PutQueueRequest>().Ordering;
+            return new PutQueueResponse();
         };
 
         var exitCode = await terminal.RunAsync($"queue put accounts {options}");

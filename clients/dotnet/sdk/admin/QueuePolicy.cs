@@ -19,6 +19,12 @@ public sealed record QueuePolicy
     public QueueLimits? Limits { get; init; }
 
     /// <summary>
+    /// The settings that return to their defaults unless this policy sets them, by their names in the HTTP API, such as
+    /// <c>run_timeout</c>, <c>limits</c> or <c>limits.rate</c>.
+    /// </summary>
+    public IReadOnlyList<string> Reset { get; init; } = [];
+
+    /// <summary>
     /// Whether the properties that are not set return to their defaults, except for <see cref="Ordering"/>.
     /// </summary>
     public bool ResetOmitted { get; init; }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Sched.Sdk;
 using Xunit;
 
@@ -159,6 +160,28 @@ public sealed class FormTests(DashboardNode node) : IClassFixture<DashboardNode>
         var html = await node.ReadAsync("/queues/ruled?do=put&rate=fast");
         Assert.Contains("""value="fast""", html, StringComparison.Ordinal);
         Assert.Matches("""<small id="in-rate-is" class="bad">[^<]*50/s""", WebUtility.HtmlDecode(html));
+    }
+
+    [Fact]
+    public async Task Saving_a_queue_policy_keeps_what_another_caller_has_changed_since_the_form_was_opened()
+    {
+        var (admin, minute) = (node.Client.Admin, TimeSpan.FromMinutes(1));
+        var limits = new QueueLimits { MaxConcurrency = 5, MaxConcurrencyPerKey = 2 };
+        await admin.PutQueueAsync("shared", new() { Aging = minute, Limits = limits }, Stop);
+        var html = await node.ReadAsync("/queues/shared");
+        var form = Regex.Matches(html, """<input [^>]*name="([^"]+)"(?: value="([^"]*)")?""")
+            .Where(static input => input.Value.Contains("id=\"in-", StringComparison.Ordinal)
+                || input.Groups[1].Value.StartsWith("was-", StringComparison.Ordinal))
+            .ToDictionary(static input => input.Groups[1].Value, static input => input.Groups[2].Value);
+        await admin.PutQueueAsync("shared", new() { RunTimeout = minute, Limits = new() { MaxConcurrency = 9 } }, Stop);
+
+        (form["do"], form["attempts"], form["keyflight"]) = ("put", "3", "");
+        await node.PressAsync("/queues/shared", [.. form.Select(static field => (field.Key, field.Value))]);
+
+        var queue = (await admin.FindQueuesAsync("shared", Stop)).Single();
+        Assert.Equal(
+            (3, minute, minute, new QueueLimits { MaxConcurrency = 9 }),
+            (queue.Retry?.MaxAttempts, queue.RunTimeout, queue.Aging, queue.Limits));
     }
 
     private static string Fields(params (string Name, string Value)[] fields) =>

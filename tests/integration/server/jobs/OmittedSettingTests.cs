@@ -31,6 +31,8 @@ public sealed class OmittedSettingTests : IAsyncLifetime
     [InlineData("{'limits': {'max_concurrency': 0}}", "1 1h  1m")]
     [InlineData("{'aging': null}", "1 1h 7 ")]
     [InlineData("{'reset': ['limits.max_concurrency', 'aging']}", "1 1h  ")]
+    [InlineData("{'reset': ['']}", "1 1h 7 1m")]
+    [InlineData("{'reset': ['*'], 'aging': '2m'}", "   2m")]
     public async Task A_put_changes_or_resets_only_what_it_names(string body, string expected)
     {
         await Admin.MustAsync(Put, body);

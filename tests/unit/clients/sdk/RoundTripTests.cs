@@ -33,7 +33,7 @@ public sealed class RoundTripTests
 
         var put = Messages.ToQueue("ns", "q", new QueueInfo(queue, revision: 1).Policy);
 
-        Assert.Contains("limits", put.Reset);
+        Assert.Equal(["*"], put.Reset);
 
         // The policy of an unordered queue sets no ordering, so that a put keeps one that is declared meanwhile.
         queue.Ordering = queue.Ordering == V1.Ordering.None ? V1.Ordering.Unspecified : queue.Ordering;

@@ -23,10 +23,9 @@ internal static partial class Messages
         Ordering = ToOrdering(rules.RequestedOrdering),
         ResetDeclaredLimits = rules.ResetDeclaredLimits,
         MaxHandlerPause = ToDuration(rules.MaxHandlerPause),
-        Reset =
-        {
-            rules.ResetOmitted ? ["retry", "run_timeout", "limits", "retention", "aging", "max_handler_pause"] : [],
-        },
+
+        // With a name, even an empty one, a leader of 1.0.0-rc.2 rejects the put instead of resetting what it omits.
+        Reset = { rules.ResetOmitted ? ["*"] : rules.Reset.DefaultIfEmpty("") },
     };
 
     public static V1.DeclareQueueOrderingRequest? ToOrderingDeclaration(SchedClientOptions options) =>
