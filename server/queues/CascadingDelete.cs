@@ -26,6 +26,9 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
     private static readonly TimeSpan RequestTimeLimit = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan CancelPollInterval = TimeSpan.FromMilliseconds(50);
 
+    private JobFilter LiveJobs =>
+        new() { Queue = queue, States = { JobState.Scheduled, JobState.Ready, JobState.Leased } };
+
     /// <summary>Counts jobs, schedules and workers. Rejects the request if any of them block the deletion.</summary>
     public async Task<Deletion> CheckDeletableAsync(bool isForced)
     {
@@ -48,8 +51,7 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
         {
             var startedAt = node.Time.GetTimestamp();
             await DeleteSchedulesAsync(startedAt);
-            await CancelJobsAsync(
-                new() { Queue = queue, States = { JobState.Scheduled, JobState.Ready, JobState.Leased } }, startedAt);
+            await CancelJobsAsync(LiveJobs, startedAt);
             await CancelJobsAsync(
                 new() { Queue = queue, States = { JobStateSets.FinalFailures }, Blocking = true }, startedAt);
         }
@@ -79,6 +81,19 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
 
         ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(applied.Result.Code, queue, queue));
         return new Deletion { IsDone = true, Revision = applied.LogIndex };
+    }
+
+    /// <summary>Cancels what an undo could restore to a queue that was already deleted.</summary>
+    public async Task CancelUndoableJobsAsync()
+    {
+        var (number, queueIds) = node.Host.Read(engine =>
+            engine.Namespaces.TryGetNumber(ns, out var found) && engine.BulkOperations.HasUndoableJobs(found)
+                ? (found, engine.Queues.ListNumbersIncludingDeleted(found, queue))
+                : (0, []));
+        if (queueIds.Length > 0)
+        {
+            await RunBulkCancelAsync(LiveJobs, $"{number}-{queueIds[^1]}", node.Time.GetTimestamp());
+        }
     }
 
     private (uint Space, uint Queue, Deletion Left) CountRemainingContents()
@@ -198,16 +213,24 @@ internal sealed class CascadingDelete(Replica node, string ns, string queue, Cal
     private async Task CancelJobsAsync(JobFilter filter, long startedAt)
     {
         var (number, queueId, remaining) = CountRemainingContents();
-        var started = FindRunningBulkCancel()?.Number;
 
         // The cancel also selects the cancelled jobs that an undo could restore.
         var hasJobs = filter.Blocking ? remaining.BlockingJobs > 0 : remaining.Jobs > remaining.BlockingJobs
             || (queueId != 0 && node.Host.Read(engine => engine.BulkOperations.HasUndoableJobs(number)));
-        if (hasJobs && started is null)
+        if (hasJobs || FindRunningBulkCancel() is not null)
+        {
+            await RunBulkCancelAsync(filter, $"{number}-{queueId}", startedAt);
+        }
+    }
+
+    private async Task RunBulkCancelAsync(JobFilter filter, string name, long startedAt)
+    {
+        var started = FindRunningBulkCancel()?.Number;
+        if (started is null)
         {
             var states = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
             var start = new StartBulkOperation(
-                ns, $"delete-{number}-{queueId}-{node.Host.AppliedIndex}",
+                ns, $"delete-{name}-{node.Host.AppliedIndex}",
                 new BulkAction(BulkKind.Cancel, IsForced: true),
                 new BulkScope(queue, (ushort)states, IsFailedOnly: false), filter.ToByteArray())
             {

@@ -111,6 +111,11 @@ internal sealed partial class QueueEndpoint
         catch (RpcException error) when (ErrorTrailer.Read(error)?.Reason == notFound)
         {
             // Any step can find that an earlier or concurrent request has completed the deletion.
+            if (isForced && !validateOnly)
+            {
+                await delete.CancelUndoableJobsAsync();
+            }
+
             return new Deletion { IsDone = true };
         }
     }

@@ -126,6 +126,25 @@ public sealed class UndoApiTests : IAsyncLifetime
         Assert.Equal("INVALID_STATE", await Admin.ReasonAsync("POST /v1/bulk-operations", NextUndo()));
     }
 
+    [Theory]
+    [InlineData("?force=true", "kept")]
+    [InlineData("?force=true&validate_only=true", "kept removed")]
+    [InlineData("", "kept removed")]
+    public async Task A_forced_delete_of_an_already_deleted_queue_ends_the_undo_of_its_jobs(string query, string ids)
+    {
+        await SubmitAsync("kept");
+        await Admin.MustAsync("POST /v1/jobs", "{'id': 'removed', 'type': 't', 'queue': 'q', 'delay': '720h'}");
+        await CancelAsync();
+        await Admin.MustAsync("DELETE /v1/queues/q");
+
+        await Admin.MustAsync($"DELETE /v1/queues/q{query}");
+        await UndoAsync(Admin);
+
+        var restored = (await Admin.MustAsync("GET /v1/jobs"))["jobs"]!.AsArray()
+            .Where(static job => (string?)job!["state"] == "SCHEDULED").Select(static job => $"{job!["id"]}");
+        Assert.Equal(ids.Split(' '), restored.Order(StringComparer.Ordinal));
+    }
+
     private static string[] ReasonsOf(JsonNode rejections) =>
         [.. rejections.AsArray().Select(static each => $"{each!["reason"]} {each["count"]}")];
 
