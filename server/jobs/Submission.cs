@@ -199,7 +199,7 @@ internal sealed class Submission(
 
     /// <summary>Returns the command for a block whose first job is at a position.</summary>
     public SubmitBlock ToCommand(Engine.JobBlock block, int position) =>
-        new(ns, Queues[Specs[position].QueueIndex], block) { Restrictions = Restrictions };
+        new(ns, Queues[Specs[position].QueueIndex], block) { Restrictions = Restrictions, Call = Call };
 
     /// <summary>Sets the results of the jobs that a command contained.</summary>
     public async ValueTask SetResultsAsync(List<int> positions, AppliedCommand applied)

@@ -64,13 +64,19 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
 /// </summary>
 public sealed record SubmitBlock(string Namespace, string Queue, JobBlock Jobs) : Command
 {
+    /// <inheritdoc cref="SubmitJobs.Call"/>
+    public long Call { get; init; }
+
     /// <summary>Converts the block to a command that lists each job individually.</summary>
     public SubmitJobs Split() => new(Namespace, [Queue], [.. Enumerable.Range(0, Jobs.Count).Select(Jobs.GetJob)])
     {
         Restrictions = Restrictions,
+        Call = Call,
     };
 
-    public override int MinFeatureLevel => Jobs.HasKeyColumn ? FeatureLevels.Version1 : FeatureLevels.Initial;
+    public override int MinFeatureLevel => Call != 0 ? FeatureLevels.Version1Rc3
+        : Jobs.HasKeyColumn ? FeatureLevels.Version1
+        : FeatureLevels.Initial;
 
     public override int CountItems() => Jobs.PartCount;
 

@@ -16,10 +16,12 @@ internal sealed class AnswerTable(ApplyContext entry, long maxAnswers = Limits.M
 
     /// <summary>Returns the answer that a job has got in this call; null if there is none.</summary>
     public ItemResult? Find(uint ns, long call, in NewJob job) =>
-        call != 0 && _rows.Count > 0 && _slotByKey.TryGetSlot(ComputeKey(ns, call, in job), out var slot)
-        && _rows.GetReadOnly(slot) is var row && entry.SteadyMs < row.ExpiresMs
-            ? new ItemResult(row.Code, row.RunSeq, row.State)
-            : null;
+        call != 0 && _rows.Count > 0 ? Find(ComputeKey(ns, call, job.Id.Span, job.ContentHash)) : null;
+
+    /// <summary>Whether any job of a block has got an answer in this call.</summary>
+    public bool HasAny(uint ns, long call, JobBlock jobs) =>
+        call != 0 && _listsByNamespace.ContainsKey(ns) && Enumerable.Range(0, jobs.Count)
+            .Any(i => Find(ComputeKey(ns, call, jobs.GetJobId(i), jobs.GetContentHash(i))) is not null);
 
     /// <summary>Records a job's answer, unless the job exists, or a limit may allow it later.</summary>
     public void Record(uint ns, long call, in NewJob job, in ItemResult answer)
@@ -30,7 +32,7 @@ internal sealed class AnswerTable(ApplyContext entry, long maxAnswers = Limits.M
             return;
         }
 
-        var key = ComputeKey(ns, call, in job);
+        var key = ComputeKey(ns, call, job.Id.Span, job.ContentHash);
         if (_slotByKey.TryGetSlot(key, out _))
         {
             return;
@@ -79,11 +81,16 @@ internal sealed class AnswerTable(ApplyContext entry, long maxAnswers = Limits.M
         _slotByKey.Dispose();
     }
 
+    private ItemResult? Find(long key) =>
+        _slotByKey.TryGetSlot(key, out var slot) && _rows.GetReadOnly(slot) is var row && entry.SteadyMs < row.ExpiresMs
+            ? new ItemResult(row.Code, row.RunSeq, row.State)
+            : null;
+
     // The content counts, because one request can hold different jobs with one ID. The key has 62 bits and is not 0.
-    private long ComputeKey(uint ns, long call, in NewJob job)
+    private long ComputeKey(uint ns, long call, ReadOnlySpan<byte> jobId, ulong contentHash)
     {
-        var id = JobIds.ComputeIdKey(entry.HashKey, ns, job.Id.Span);
-        return (long)(HashMixer.CombineAll((long)id.High, (long)id.Low, call, (long)job.ContentHash) >> 2) | 1;
+        var id = JobIds.ComputeIdKey(entry.HashKey, ns, jobId);
+        return (long)(HashMixer.CombineAll((long)id.High, (long)id.Low, call, (long)contentHash) >> 2) | 1;
     }
 
     private void Append(uint ns, in AnswerRow row)

@@ -17,6 +17,7 @@ internal sealed partial class SubmitHandler
             || MayExpireOnArrival(jobs)
             || !queues.TryFindNamespace(submit.Namespace, out var ns)
             || !HasCapacityFor(ns, jobs)
+            || answers.HasAny(ns.Number, submit.Call, jobs)
             || lookup.IsAnyIdInUse(ns.Number, jobs, out var firstName)
             || queues.FindOrCreateQueue(ns, submit.Queue, out var queue) != ResultCode.Done
             || (jobs.SharedSpec.Policy is { } requested

@@ -28,6 +28,9 @@ internal sealed class Api(CallInvoker invoker)
     public async Task<SubmitJobsResponse> SubmitManyAsync(string space, params IEnumerable<JobSpec> jobs) =>
         await _jobs.SubmitJobsAsync(new SubmitJobsRequest { Namespace = space, Jobs = { jobs } }, Options);
 
+    public async Task<SubmitJobsResponse> SubmitManyAsync(SubmitJobsRequest request) =>
+        await _jobs.SubmitJobsAsync(request, Options);
+
     public async Task<SubmitJobsResponse> SubmitBlockAsync(JobBlock block, params IEnumerable<JobSpec> jobs) =>
         await _jobs.SubmitJobsAsync(new SubmitJobsRequest { Block = block, Jobs = { jobs } }, Options);
 

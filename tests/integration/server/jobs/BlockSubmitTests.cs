@@ -68,6 +68,33 @@ public sealed class BlockSubmitTests(OneNode shared)
         Assert.Equal("JOB_ID_REUSED", rejection.Reason);
     }
 
+    // Otherwise the retry would create these jobs behind those of the call that came after the queue was created.
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 4)]
+    public async Task A_retried_block_gets_its_first_answer(bool isColumnar, int series)
+    {
+        await shared.CreateClosedNamespaceAsync();
+        JobSpec Job(int i) =>
+            new() { Id = $"0197f1b2-3c4d-75b1-8a6b-7c8d9e0f{series}8{i:x2}", Type = "t", Queue = $"late-{series}" };
+        var request = new SubmitJobsRequest
+        {
+            Namespace = "closed",
+            Block = isColumnar ? new JobBlock { Common = Job(0), Lengths = { new int[100] } } : null,
+            Jobs = { Enumerable.Range(0, isColumnar ? 0 : 100).Select(Job) },
+        };
+        var first = await _node.Repeating(7).SubmitManyAsync(request);
+        await _node.Api.PutAsync(new PutQueueRequest { Namespace = "closed", Name = Job(0).Queue });
+
+        var retried = await _node.Repeating(7).SubmitManyAsync(request);
+        var other = await _node.Api.SubmitManyAsync(request);
+
+        Assert.Equal(
+            Enumerable.Repeat("QUEUE_NOT_FOUND", 200),
+            first.Results.Concat(retried.Results).Select(static result => result.Error?.Reason));
+        Assert.False((other.BlockResult ?? other.Results[0].Submitted).Duplicate);
+    }
+
     [Fact]
     public async Task A_retry_from_another_trace_is_a_duplicate_and_the_job_keeps_its_first_trace()
     {

@@ -329,7 +329,8 @@ public static class FormatGenerators
                 Version = version,
             },
         SubmitJobs,
-        from space in Text from queue in Text from jobs in Block select (Command)new SubmitBlock(space, queue, jobs),
+        from space in Text from queue in Text from jobs in Block from call in Gen.Elements(0, 1, long.MaxValue)
+            select (Command)new SubmitBlock(space, queue, jobs) { Call = call },
         from space in Text from jobs in Jobs from force in Bool
             from isByOwner in Bool
             select (Command)new CancelJobs(space, jobs, force) { IsByOwner = isByOwner },

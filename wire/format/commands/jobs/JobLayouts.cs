@@ -33,7 +33,9 @@ internal static class JobLayouts
             Namespace = fields.Serialize(delete.Namespace),
             Jobs = SerializeJobs(ref fields, delete.Jobs),
         }),
-        CommandLayout.FromMethods<SubmitBlock>(38, SubmitBlockLayout.Write, SubmitBlockLayout.Read),
+        CommandLayout.FromMethods<SubmitBlock>(38, SubmitBlockLayout.Write, SubmitBlockLayout.Read).Extend<SubmitBlock>(
+            70, static submit => submit.Call != 0,
+            static (ref fields, submit) => submit with { Call = fields.SerializeVarint(submit.Call) }),
         CommandLayout.FromFields(42, new CancelByKey("", default), static (ref fields, cancel) => cancel with
         {
             Namespace = fields.Serialize(cancel.Namespace),

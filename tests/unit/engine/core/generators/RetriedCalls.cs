@@ -5,7 +5,7 @@ namespace Sched.Tests.Engine;
 /// <summary>Numbers some submissions, and later sends them again, as a client does after a lost response.</summary>
 internal sealed class RetriedCalls(Random random)
 {
-    private readonly List<SubmitJobs> _sent = [];
+    private readonly List<Command> _sent = [];
 
     public Command[] Vary(Command[] commands)
     {
@@ -16,6 +16,12 @@ internal sealed class RetriedCalls(Random random)
 
     private Command Number(Command command)
     {
+        if (command is SubmitBlock block && random.Next(2) == 0)
+        {
+            _sent.Add(block with { Call = random.Next(1, 50) });
+            return _sent[^1];
+        }
+
         if (command is not SubmitJobs { Jobs.Length: < 20 } submit || random.Next(2) == 0
             || Array.Exists(submit.Jobs, static job => job.Child is not null || job.Dependencies is not null))
         {
