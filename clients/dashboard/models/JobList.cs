@@ -12,23 +12,27 @@ public sealed record JobList(IReadOnlyList<JobInfo> Jobs, string Next, DateTimeO
     // it may return too few jobs.
     private const int CallsMaxDefault = 10;
 
+    /// <inheritdoc cref="JobPage.EvictedUntil"/>
+    public DateTimeOffset? EvictedUntil { get; init; }
+
     public static async Task<JobList> ReadAsync(
         PageContext view, JobFilter filter, string after, int rowsMax, int callsMax = CallsMaxDefault)
     {
         ArgumentNullException.ThrowIfNull(view);
         var jobs = new List<JobInfo>();
-        DateTimeOffset? completeSince = null;
+        DateTimeOffset? completeSince = null, evictedUntil = null;
         for (var call = 0; call < callsMax && jobs.Count < rowsMax; call++)
         {
             var page = await view.Client.ListPageAsync(filter, after, rowsMax - jobs.Count);
             jobs.AddRange(page.Jobs);
             (after, completeSince) = (page.NextPageToken, page.CompleteSince);
+            evictedUntil ??= page.EvictedUntil;
             if (after.Length == 0)
             {
                 break;
             }
         }
 
-        return new JobList(jobs, after, completeSince);
+        return new JobList(jobs, after, completeSince) { EvictedUntil = evictedUntil };
     }
 }
