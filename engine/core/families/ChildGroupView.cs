@@ -117,6 +117,9 @@ public readonly record struct ChildCounts(int Live, int Succeeded, int Dead, int
         _ => this with { Live = Live + delta },
     };
 
+    /// <summary>Whether no count is negative, and they fit in a group of this size.</summary>
+    internal bool IsWithin(int size) => (Live | Succeeded | Dead | Unknown | Cancelled | Expired) >= 0 && Total <= size;
+
     internal long ComputeStateHash() => (long)HashMixer.CombineAll(Live, Succeeded, Dead, Unknown, Cancelled, Expired);
 }
 

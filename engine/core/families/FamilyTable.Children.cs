@@ -47,6 +47,8 @@ internal sealed partial class FamilyTable
     {
         var (child, bytes) = (request.Child!, request.ChildQuotaBytes);
         var group = Find(child.Lease.Seq, child.Group)!;
+        Invariant.Holds(child.Index == group.CreatedCount);
+        Invariant.Holds(!IsChild(job.Seq));
         var dueMs = job.DueMs > job.SubmittedMs ? job.DueMs : 0;
         Replace(group, null, new ChildRow(group.Number, child.Index, job.Seq, dueMs, child.HasCommand));
         Replace(
@@ -93,6 +95,7 @@ internal sealed partial class FamilyTable
             _childrenBySeq[child.Seq] = child;
         }
 
+        Invariant.Holds(_children.Count == _childrenBySeq.Count);
         SetMember(_liveChildren, key, current is { State: RunState.None });
         SetMember(_possiblyFailedChildren, key, current is { MayHaveFailed: true });
         if (old is null || current is null)

@@ -63,6 +63,11 @@ internal sealed partial class FamilyTable : ISnapshotPart
     // Null stands for a group that does not exist yet, or no longer exists.
     private void Replace(ChildGroupView? old, ChildGroupView? current)
     {
+        Invariant.Holds(current is null || current.Current.IsWithin(current.Count));
+        Invariant.Holds(current is null || current.UsedBytes <= 2 * current.QuotaBytes);
+        Invariant.Holds(current is not { IsFinished: true } || current.Fixed.Total == current.Count);
+        Invariant.Holds(current is null || current.Fixed.Live == 0);
+        Invariant.Holds(current is not null || old!.CreatedCount == 0);
         Store(old, current);
         entry.XorIntoStateHash((old?.ComputeStateHash() ?? 0) ^ (current?.ComputeStateHash() ?? 0));
         if (current is { IsAttached: true })

@@ -80,6 +80,7 @@ internal sealed partial class FamilyTable(
     public void CompleteStep(long number, int childCount)
     {
         var group = _groups[number];
+        Invariant.Holds(group.StepIndex + childCount <= group.CreatedCount);
         if (group.StepIndex + childCount < group.CreatedCount)
         {
             Replace(group, group with { StepNumber = group.StepNumber + 1, StepIndex = group.StepIndex + childCount });
