@@ -53,6 +53,7 @@ internal sealed partial class WorkerConnection(
     private readonly Queue<(long Count, TaskCompletionSource Written)> _writeWaiters = new();
     private readonly TaskCompletionSource _streamEndSignal = new();
     private Task _writeLoopTask = Task.CompletedTask;
+    private Task _goodbyeTask = Task.CompletedTask;
     private SessionConnection? _session;
 
     // The stream's caller, with the namespace of its hello.
@@ -351,6 +352,8 @@ internal sealed partial class WorkerConnection(
                 }
             }
 
+            // A worker exits when its stream ends, and its queues can be deleted only once its session is closed.
+            await _goodbyeTask.WaitAsync(_callCancellation);
             _streamEndSignal.TrySetResult();
         }
         catch (Exception e)
@@ -401,7 +404,7 @@ internal sealed partial class WorkerConnection(
                 HandleMessage(session, message.Progress);
                 return Task.CompletedTask;
             case WorkerMessage.KindOneofCase.Goodbye:
-                return ProcessRequestAsync(message, _ => session.CloseSessionAsync());
+                return _goodbyeTask = ProcessRequestAsync(message, _ => session.CloseSessionAsync());
             default:
                 throw ApiErrors.InvalidField("kind", "unknown message kind, or a second hello.").ToException();
         }

@@ -143,8 +143,6 @@ public sealed class JobFilterTests
         stop.Cancel();
         await working;
 
-        // The leader closes the session after the worker has left.
-        await script.WaitAsync(TimeSpan.FromSeconds(1));
         var deletion = await new V1.QueueService.QueueServiceClient(script.Client.Invoker)
             .DeleteQueueAsync(new() { Name = "default" });
         Assert.True(deletion.IsDone);
