@@ -16,10 +16,8 @@ internal sealed partial class ScheduleEndpoint
             await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             node.Host.Read(engine => RequestDefaults.GetNamespaceId(engine, ns));
-            var minIntervalMs = node.Host.Read(engine => engine.Namespaces.GetMinScheduleIntervalMs(ns));
             var (calendarOf, calendarName) = (CreateCalendarLookup(ns), schedule.Times?.Calendar ?? "");
-            var converter = new ScheduleRequestConverter(
-                epoch, ns, node.TimeZones, Caller.FromContext(context), minIntervalMs, calendarOf);
+            var converter = CreatePutConverter(epoch, ns, Caller.FromContext(context), calendarOf, build: "");
             var mapper = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs);
             var (next, description) = await RunCalendarQueryAsync(() =>
             {

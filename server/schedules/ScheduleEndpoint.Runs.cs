@@ -165,10 +165,9 @@ internal sealed partial class ScheduleEndpoint
             .Where(i => results[i].Changed is { Superseded: false }
                 || (results[i].Error?.Reason == notFound && _scheduleLookup.FindScheduleView(ns, names[i]) is null))
             .ToList();
-        var update = deleted.Count > 0 ? _scheduleLookup.GetIndex(ns).UpdateAsync() : Task.CompletedTask;
-        if (!update.IsCompletedSuccessfully)
+        if (deleted.Count > 0)
         {
-            await Caller.FromContext(context).Seat.WaitWithoutSeatAsync(update);
+            await _scheduleLookup.UpdateIndexAsync(ns, Caller.FromContext(context));
         }
 
         foreach (var i in deleted)

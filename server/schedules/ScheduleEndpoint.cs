@@ -80,10 +80,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var mapper = new ScheduleMapper(epoch, ns, node.TimeZones, node.Runtime.NowMs);
-            var update = query.UsesIndex ? _scheduleLookup.GetIndex(ns).UpdateAsync() : Task.CompletedTask;
-            if (!update.IsCompletedSuccessfully)
+            if (query.UsesIndex)
             {
-                await caller.Seat.WaitWithoutSeatAsync(update);
+                await _scheduleLookup.UpdateIndexAsync(ns, caller);
             }
 
             var page = await _scheduleLookup.ListPageAsync(

@@ -27,6 +27,12 @@ internal sealed class ScheduleLookup(Replica node)
 
     public ScheduleGrouper Grouper { get; } = new(node);
 
+    /// <summary>Brings a namespace's index up to date. The caller gives up its seat if it must wait.</summary>
+    public Task UpdateIndexAsync(string ns, Caller caller) =>
+        GetIndex(ns).UpdateAsync() is { IsCompletedSuccessfully: false } update
+            ? caller.Seat.WaitWithoutSeatAsync(update)
+            : Task.CompletedTask;
+
     /// <summary>A namespace's index, which is empty until its first update.</summary>
     public ScheduleIndex GetIndex(string ns)
     {

@@ -69,16 +69,20 @@ public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemor
     public static BulkStep SkipCorruptJob(long change, long step, long seq) => Sweep(change, step, [], seq);
 
     /// <summary>A step that changes marked jobs, and rejects all other marked jobs up to a sequence number.</summary>
-    public static BulkStep Sweep(long change, long step, long[] runs, long lastSeq)
+    public static BulkStep Sweep(long change, long step, long[] runs, long lastSeq) =>
+        new(change, step, runs, ToCursor(lastSeq));
+
+    /// <summary>A cursor that is a sequence number. No other cursor has its length.</summary>
+    public static byte[] ToCursor(long seq)
     {
         var cursor = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(cursor, lastSeq);
-        return new BulkStep(change, step, runs, cursor);
+        BinaryPrimitives.WriteInt64LittleEndian(cursor, seq);
+        return cursor;
     }
 
-    /// <summary>The sequence number of <see cref="Sweep"/> or <see cref="SkipCorruptJob"/>; otherwise null.</summary>
-    internal long? FindSeqInCursor() =>
-        Cursor.Length == sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(Cursor.Span) : null;
+    /// <summary>The sequence number of <see cref="ToCursor"/>; null for any other cursor.</summary>
+    public static long? FindSeq(ReadOnlyMemory<byte> cursor) =>
+        cursor.Length == sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(cursor.Span) : null;
 
     internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.ApplyStep(this);
 

@@ -61,7 +61,7 @@ internal sealed partial class BulkOperationHandler
             return 0;
         }
 
-        var corruptSeq = step.Runs.Length == 0 ? step.FindSeqInCursor() : null;
+        var corruptSeq = step.Runs.Length == 0 ? BulkStep.FindSeq(step.Cursor) : null;
         if (corruptSeq is { } seq)
         {
             undoHandler.SkipCorruptJob(cancellation, seq);

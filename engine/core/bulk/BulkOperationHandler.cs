@@ -184,7 +184,7 @@ internal sealed partial class BulkOperationHandler(
         // The leader leaves out the jobs whose records are gone or corrupt.
         void DropUnreadMarks()
         {
-            var lastSeq = step.DeferredRunCount == 0 ? step.FindSeqInCursor() : null;
+            var lastSeq = step.DeferredRunCount == 0 ? BulkStep.FindSeq(step.Cursor) : null;
             for (var left = Limits.MaxRunsPerBulkStep;
                 left > 0 && marks.FindNext(ns, start.Id) is > 0 and var seq && seq <= lastSeq; left--)
             {

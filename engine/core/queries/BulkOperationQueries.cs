@@ -36,9 +36,6 @@ public sealed class BulkOperationQueries
         return [.. seqs];
     }
 
-    /// <summary>Whether a bulk operation has marked a job, which is therefore not leased.</summary>
-    public bool IsMarked(uint ns, long seq) => _marks.IsMarked(ns, seq);
-
     /// <summary>Whether an undo can restore any job of a namespace.</summary>
     public bool HasUndoableJobs(uint ns) => _queues.GetNamespace(ns).UndoBytes > 0;
 

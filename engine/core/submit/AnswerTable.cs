@@ -2,11 +2,9 @@ namespace Sched.Engine;
 
 /// <summary>
 /// The final answers to jobs that were not created, so that a retried call is not decided again. A created job needs no
-/// answer, because its ID finds it.
+/// answer, because its ID finds it. A namespace that has its share of the answers loses its oldest.
 /// </summary>
-/// <param name="entry">The current log entry.</param>
-/// <param name="maxAnswers">A namespace that has its share of these loses its oldest answer.</param>
-internal sealed class AnswerTable(ApplyContext entry, long maxAnswers = Limits.MaxAnswers) : ISnapshotPart, IDisposable
+internal sealed class AnswerTable(ApplyContext entry) : ISnapshotPart, IDisposable
 {
     private const int MaxRemovalsPerAdvance = 4_096;
 
@@ -39,7 +37,7 @@ internal sealed class AnswerTable(ApplyContext entry, long maxAnswers = Limits.M
         }
 
         if (_listsByNamespace.TryGetValue(ns, out var list)
-            && !SharedCapacity.Allows(maxAnswers, _rows.Count, list.Count))
+            && !SharedCapacity.Allows(Limits.MaxAnswers, _rows.Count, list.Count))
         {
             RemoveOldest(list);
         }

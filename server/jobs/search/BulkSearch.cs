@@ -124,7 +124,7 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
             condition.MaxFailedAtMs = change.StartedAtMs;
         }
 
-        if (UndoableSearch.IsCursor(change.SearchCursor))
+        if (BulkStep.FindSeq(change.SearchCursor) is not null)
         {
             return await UndoableSearch.NextAsync(node, change, condition, MaxJobsPerStep);
         }
@@ -156,7 +156,7 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
 
         var next = search.ResumeCursor?.ToBytes()
             ?? (node.Host.Read(engine => UndoableSearch.IsNeeded(engine, change, condition))
-                ? UndoableSearch.FirstCursor
+                ? BulkStep.ToCursor(0)
                 : []);
         return new BulkStep(change.Number, change.AppliedStepCount + 1, [.. runs], next);
     }

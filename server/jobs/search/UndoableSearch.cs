@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Sched.Engine;
 using Sched.Server.Membership;
 
@@ -6,16 +5,11 @@ namespace Sched.Server.Jobs;
 
 /// <summary>
 /// The last part of the search of a cancel or a delete. It finds the cancelled jobs that an undo could bring back, and
-/// that match the filter as they are or as they would be restored.
+/// that match the filter as they are or as they would be restored. Its cursor is a sequence number.
 /// </summary>
 internal static class UndoableSearch
 {
     private const int MaxJobsScannedPerStep = 16_384;
-
-    /// <summary>The first cursor of this part. Its length tells it from a <see cref="SearchCursor"/>.</summary>
-    public static byte[] FirstCursor => ToCursor(0);
-
-    public static bool IsCursor(ReadOnlyMemory<byte> cursor) => cursor.Length == sizeof(long);
 
     /// <summary>
     /// Whether an operation needs this part. One that has changed jobs during its search, before the upgrade to marks,
@@ -28,7 +22,7 @@ internal static class UndoableSearch
 
     public static async Task<BulkStep> NextAsync(Replica node, BulkView operation, JobCondition condition, int maxJobs)
     {
-        var (seqs, lastSeq) = (new List<long>(), BinaryPrimitives.ReadInt64LittleEndian(operation.SearchCursor.Span));
+        var (seqs, lastSeq) = (new List<long>(), BulkStep.FindSeq(operation.SearchCursor)!.Value);
         var nowMs = node.Host.Read(engine =>
         {
             for (var left = MaxJobsScannedPerStep; left > 0 && seqs.Count < maxJobs; left--)
@@ -49,7 +43,7 @@ internal static class UndoableSearch
         var matches = await node.RecordReader.SelectJobsAsync(outcomesBySeq.Keys, Matches);
         return new BulkStep(
             operation.Number, operation.AppliedStepCount + 1, [.. seqs.Where(matches.GetValueOrDefault)],
-            lastSeq == 0 ? default : ToCursor(lastSeq));
+            lastSeq == 0 ? default : BulkStep.ToCursor(lastSeq));
 
         bool Matches(JobRecord job)
         {
@@ -66,12 +60,5 @@ internal static class UndoableSearch
             };
             return condition.Matches(in cancelled) || condition.Matches(cancelled with { UnfinishedRun = restored });
         }
-    }
-
-    private static byte[] ToCursor(long seq)
-    {
-        var cursor = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(cursor, seq);
-        return cursor;
     }
 }
