@@ -78,25 +78,16 @@ public sealed partial class SchedClient
     /// <param name="id">The job's ID.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
     /// <exception cref="SchedException"><see cref="ErrorReasons.JobNotFound"/>.</exception>
-    public async IAsyncEnumerable<JobAttempt> ListAttemptsAsync(
-        string id, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<JobAttempt> ListAttemptsAsync(
+        string id, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
         var request = new V1.ListAttemptsRequest { Namespace = Namespace, Id = id };
-        do
-        {
-            var page = await _core.CallAsync(
-                (invoker, options) => new V1Jobs(invoker).ListAttemptsAsync(request, options),
-                static response => response,
-                cancellationToken);
-            foreach (var attempt in page.Attempts)
-            {
-                yield return new JobAttempt(attempt);
-            }
-
-            request.PageToken = page.NextPageToken;
-        }
-        while (request.PageToken.Length > 0);
+        return _core.ListAsync(
+            (invoker, options, token) =>
+                new V1Jobs(invoker).ListAttemptsAsync(new(request) { PageToken = token }, options),
+            static page => (page.Attempts.Select(static each => new JobAttempt(each)), page.NextPageToken),
+            cancellationToken);
     }
 
     /// <summary>Counts jobs by state. With many retained jobs, this takes several requests.</summary>

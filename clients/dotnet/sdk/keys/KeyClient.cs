@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using V1Queues = Sched.V1.QueueService.QueueServiceClient;
 
 namespace Sched.Sdk;
@@ -136,25 +135,16 @@ public sealed class KeyClient
     /// <param name="queue">The queue's name.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
     /// <exception cref="SchedException"><see cref="ErrorReasons.QueueNotFound"/>.</exception>
-    public async IAsyncEnumerable<KeySettings> ListAsync(
-        string queue, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<KeySettings> ListAsync(
+        string queue, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(queue);
         var request = new V1.ListKeysRequest { Namespace = _namespace, Queue = queue };
-        do
-        {
-            var page = await _core.CallAsync(
-                (invoker, options) => new V1Queues(invoker).ListKeysAsync(request, options),
-                static response => response,
-                cancellationToken);
-            foreach (var settings in page.Keys)
-            {
-                yield return new KeySettings(settings);
-            }
-
-            request.PageToken = page.NextPageToken;
-        }
-        while (request.PageToken.Length > 0);
+        return _core.ListAsync(
+            (invoker, options, token) =>
+                new V1Queues(invoker).ListKeysAsync(new(request) { PageToken = token }, options),
+            static page => (page.Keys.Select(static each => new KeySettings(each)), page.NextPageToken),
+            cancellationToken);
     }
 
     private static KeySettings ToSettings(V1.ChangeKeyResponse response) =>

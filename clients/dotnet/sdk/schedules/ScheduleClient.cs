@@ -313,23 +313,15 @@ public sealed class ScheduleClient
     /// <exception cref="SchedException">
     /// <see cref="ErrorReasons.ScheduleNotFound"/>: there is no schedule or change history with this name.
     /// </exception>
-    public async IAsyncEnumerable<ScheduleChange> ListChangesAsync(
-        string? name = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<ScheduleChange> ListChangesAsync(
+        string? name = null, CancellationToken cancellationToken = default)
     {
         var request = new V1.ListScheduleChangesRequest { Namespace = _namespace, Name = name ?? "" };
-        do
-        {
-            var page = await _core.Executor.RunAsync(() => _core.Caller.CallAsync(
-                (invoker, options) => new V1Schedules(invoker).ListScheduleChangesAsync(request, options),
-                cancellationToken));
-            foreach (var change in page.Changes)
-            {
-                yield return new ScheduleChange(change);
-            }
-
-            request.PageToken = page.NextPageToken;
-        }
-        while (request.PageToken.Length > 0);
+        return _core.ListAsync(
+            (invoker, options, token) =>
+                new V1Schedules(invoker).ListScheduleChangesAsync(new(request) { PageToken = token }, options),
+            static page => (page.Changes.Select(static each => new ScheduleChange(each)), page.NextPageToken),
+            cancellationToken);
     }
 
     /// <summary>
@@ -489,27 +481,19 @@ public sealed class ScheduleClient
     // the job ID, which should stay readable.
     private string NewOperation() => _core.Ids.Next()[^12..];
 
-    private async IAsyncEnumerable<ScheduleInfo> ListPagesAsync(
+    private IAsyncEnumerable<ScheduleInfo> ListPagesAsync(
         V1.ListSchedulesRequest filter,
         IReadOnlyDictionary<string, string>? labels,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+        CancellationToken cancellationToken)
     {
         var request = filter.Clone();
         (request.Namespace, request.PageSize) = (_namespace, RequestChunker.MaxItems);
         Messages.Copy(labels, request.Labels);
-        do
-        {
-            var page = await _core.Executor.RunAsync(() => _core.Caller.CallAsync(
-                (invoker, options) => new V1Schedules(invoker).ListSchedulesAsync(request, options),
-                cancellationToken));
-            foreach (var schedule in page.Schedules)
-            {
-                yield return new ScheduleInfo(schedule);
-            }
-
-            request.PageToken = page.NextPageToken;
-        }
-        while (request.PageToken.Length > 0);
+        return _core.ListAsync(
+            (invoker, options, token) =>
+                new V1Schedules(invoker).ListSchedulesAsync(new(request) { PageToken = token }, options),
+            static page => (page.Schedules.Select(static each => new ScheduleInfo(each)), page.NextPageToken),
+            cancellationToken);
     }
 
     private Task<IReadOnlyList<ScheduleResult>> ChangeManyAsync(

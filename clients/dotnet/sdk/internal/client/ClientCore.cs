@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Grpc.Core;
 
 namespace Sched.Sdk.Internal;
@@ -71,6 +72,28 @@ internal sealed class ClientCore : IDisposable
         Func<TResponse, T> read,
         CancellationToken cancellationToken) =>
         Executor.RunAsync(async () => read(await Caller.CallAsync(start, cancellationToken)));
+
+    /// <summary>Lists the items of all pages.</summary>
+    /// <param name="start">Requests the page with a token, which is empty for the first.</param>
+    /// <param name="read">Returns a page's items and the next token.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
+    public async IAsyncEnumerable<T> ListAsync<TResponse, T>(
+        Func<CallInvoker, CallOptions, string, AsyncUnaryCall<TResponse>> start,
+        Func<TResponse, (IEnumerable<T> Items, string Next)> read,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var token = "";
+        do
+        {
+            (var items, token) =
+                await CallAsync((invoker, options) => start(invoker, options, token), read, cancellationToken);
+            foreach (var item in items)
+            {
+                yield return item;
+            }
+        }
+        while (token.Length > 0);
+    }
 
     /// <summary>Sends names or IDs in sequential requests of 1,000, and concatenates the results.</summary>
     public Task<IReadOnlyList<T>> ForEachPartAsync<T>(
