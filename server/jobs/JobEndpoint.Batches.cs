@@ -34,7 +34,7 @@ internal sealed partial class JobEndpoint
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var requests = new JobRequestConverter(epoch, caller, ns, node.FeatureLevel) { ContentHashOwnerId = 0 };
             ThrowIf(requests.ValidateAndConvert(job, "batch", out var spec));
-            ThrowIf(await _jobLookup.GetOpenBatchRejectionAsync(ns, request.Name, context.CancellationToken));
+            ThrowIf(await _precheck.GetOpenBatchRejectionAsync(ns, request.Name, context.CancellationToken));
             var open = new OpenBatch(ns, spec with { QueueIndex = 0 })
             {
                 HasCommand = ShellJobDetector.HasCommandFollowUp(spec.Spec),
@@ -227,7 +227,7 @@ internal sealed partial class JobEndpoint
             return denied;
         }
 
-        ThrowIf(await _jobLookup.GetOpenBatchRejectionAsync(ns, name, token));
+        ThrowIf(await _precheck.GetOpenBatchRejectionAsync(ns, name, token));
         var code = (await node.ProposeAsync(caller, open)).Result.Code;
         ThrowIf(code is ResultCode.TooManyBatches ? ApiErrors.FromResultCode(code, name) : null);
 

@@ -19,6 +19,7 @@ internal sealed partial class JobEndpoint
 
     private static readonly string[] SingleJobField = ["job"];
 
+    private readonly SubmitPrecheck _precheck = new(node);
     private readonly QuotaPrecheck _quotaPrecheck = new(node);
 
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
@@ -110,7 +111,7 @@ internal sealed partial class JobEndpoint
     // Proposes a block without expanding it. Returns null if its jobs may be rejected individually before that.
     private async Task<SubmitJobsResponse?> TrySubmitBlockAsync(Submission common, V1.JobBlock block)
     {
-        if (!common.IsOpen(0) || block.Common.After is not null || _jobLookup.MayRejectSubmits(common.Namespace)
+        if (!common.IsOpen(0) || block.Common.After is not null || _precheck.MayRejectSubmits(common.Namespace)
             || _quotaPrecheck.FindFullQuota(common.Namespace, in common.Specs[0]) != ResultCode.Done
             || (block.Keys.Count > 0 && node.Runtime.FeatureLevel < FeatureLevels.Version1)
             || BlockRequestConverter.TryConvertToEngineBlock(block, in common.Specs[0], common.Converter)
@@ -171,14 +172,14 @@ internal sealed partial class JobEndpoint
             part.ForEach(i => specs[i] = resolver.Resolve(jobs[i], specs[i], submission.FindRejectedDependency(i)));
         }
 
-        submission.CapacityError ??= _jobLookup.GetSubmitRejection(submission.Namespace);
+        submission.CapacityError ??= _precheck.GetSubmitRejection(submission.Namespace);
         var capacityError = submission.CapacityError ?? limitError;
-        if (part.Count == 0 || (capacityError is null && !_jobLookup.MayRejectSubmits(submission.Namespace)))
+        if (part.Count == 0 || (capacityError is null && !_precheck.MayRejectSubmits(submission.Namespace)))
         {
             return part;
         }
 
-        var rejections = await _jobLookup.GetSubmitRejectionsAsync(
+        var rejections = await _precheck.GetSubmitRejectionsAsync(
             submission.Namespace, submission.GetSpecs(part), capacityError, token, submission.Call);
         var isWholeRequest = limitError is null && rejections.Count(static each => each is not null) == jobs.Count;
         ThrowIf(isWholeRequest ? rejections[0] : null);

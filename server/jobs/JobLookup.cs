@@ -1,7 +1,6 @@
 using System.Text;
 using Grpc.Core;
 using Sched.Engine;
-using Sched.Engine.Applier;
 using Sched.Server.Membership;
 using Sched.V1;
 using Sched.Wire.Format;
@@ -17,19 +16,6 @@ internal sealed class JobLookup(Replica node)
     private const int AttemptsPerPage = 100;
 
     private readonly JobMessageBuilder _messageBuilder = new(node);
-
-    /// <summary>False if <see cref="GetSubmitRejectionsAsync"/> has no reason to reject a job now.</summary>
-    public bool MayRejectSubmits(string ns) =>
-        node.Runtime.FailedRequestHashes().Count > 0 || node.IsStoreCorrupt || GetSubmitRejection(ns) is not null;
-
-    /// <summary>
-    /// The error to return for new submissions; null if they are accepted. A development node that is inspecting a
-    /// backup rejects submissions, because its data directory is temporary.
-    /// </summary>
-    public ApiError? GetSubmitRejection(string ns) =>
-        node.Settings.IsDev && node.Host.Read(static engine => engine.IsPaused)
-            ? ApiErrors.CannotResumeDevRestore()
-            : node.GetNewWorkRejection(ns);
 
     public async Task<Job?> FindJobAsync(string ns, string id, long epochUnixMs, ServerCallContext context) =>
         await _messageBuilder.BuildIfVisibleAsync(
@@ -143,66 +129,6 @@ internal sealed class JobLookup(Replica node)
         return job;
     }
 
-    /// <summary>
-    /// Returns an error for each job that must be rejected, and null for the others. A job that already exists is not
-    /// rejected for lack of capacity, because a retried submission must get the original response.
-    /// </summary>
-    /// <param name="ns">The jobs' namespace.</param>
-    /// <param name="jobs">The jobs.</param>
-    /// <param name="capacityError">The error for jobs that do not exist yet; null if there is capacity.</param>
-    /// <param name="token">Cancels the reads.</param>
-    /// <param name="call">See <see cref="SubmitJobs.Call"/>.</param>
-    public async Task<ApiError?[]> GetSubmitRejectionsAsync(
-        string ns, IReadOnlyList<NewJob> jobs, ApiError? capacityError, CancellationToken token, long call = 0)
-    {
-        var rejections = new ApiError?[jobs.Count];
-        if (node.Runtime.FailedRequestHashes() is { Count: > 0 } failed)
-        {
-            for (var i = 0; i < rejections.Length; i++)
-            {
-                rejections[i] = RequestFingerprint.IncludesJob(failed, ns, jobs[i])
-                    ? ApiErrors.RequestSkipped(Encoding.UTF8.GetString(jobs[i].Id.Span))
-                    : null;
-            }
-        }
-
-        for (var i = 0; i < rejections.Length && node.IsStoreCorrupt; i++)
-        {
-            rejections[i] ??= await CheckForCorruptionAsync(ns, jobs[i]);
-        }
-
-        if (capacityError is null)
-        {
-            return rejections;
-        }
-
-        await node.Runtime.ReadBarrierAsync(token);
-        var (number, hashKey) = FindNamespace(ns);
-        for (var i = 0; i < rejections.Length; i++)
-        {
-            var isRepeated = node.Host.Read(engine => engine.Namespaces.HasAnswer(number, call, jobs[i]))
-                || await IsDuplicateSubmitAsync(number, hashKey, jobs[i]);
-            rejections[i] ??= isRepeated ? null : capacityError;
-        }
-
-        return rejections;
-    }
-
-    /// <summary>
-    /// Returns an error if the batch cannot be opened now; otherwise null. Opening an existing batch is always allowed.
-    /// </summary>
-    public async Task<ApiError?> GetOpenBatchRejectionAsync(string ns, string name, CancellationToken token)
-    {
-        if (GetSubmitRejection(ns) is not { } rejection)
-        {
-            return null;
-        }
-
-        await node.Runtime.ReadBarrierAsync(token);
-        var (number, _) = FindNamespace(ns);
-        return node.Host.Read(engine => engine.Batches.Find(number, name)) is null ? rejection : null;
-    }
-
     /// <summary>The types of waiting jobs that workers recently rejected as unsupported, grouped by queue.</summary>
     public async Task<ILookup<uint, string>> ListUnsupportedTypesAsync()
     {
@@ -215,30 +141,12 @@ internal sealed class JobLookup(Replica node)
             .ToLookup(static known => known.QueueNumber, static known => known.Type);
     }
 
-    // Returns an error if the submission would read a corrupt record. The check doubles the cost of a submission, so it
-    // runs only when the store is known to be corrupt.
-    private async Task<ApiError?> CheckForCorruptionAsync(string ns, NewJob job)
-    {
-        var (number, hashKey) = node.Host.Read(
-            engine => (engine.Namespaces.TryGetNumber(ns, out var found) ? found : 0, engine.HashKey));
-        try
-        {
-            await VerifyIndexedRecordsAsync(JobIds.ComputeIdKey(hashKey, number, job.Id.Span));
-            await VerifyUniqueKeyRecordsAsync(number, hashKey, job.Spec.Unique);
-            return null;
-        }
-        catch (CorruptRecordException error)
-        {
-            return ApiErrors.RecordCorrupt(error.Message);
-        }
-    }
-
-    private Task VerifyUniqueKeyRecordsAsync(uint ns, HashKey hashKey, UniqueRule? unique) =>
+    public Task VerifyUniqueKeyRecordsAsync(uint ns, HashKey hashKey, UniqueRule? unique) =>
         unique is { } rule
             ? VerifyIndexedRecordsAsync(JobIds.HashUniqueKey(hashKey, ns, rule.Key.Span))
             : Task.CompletedTask;
 
-    private async Task VerifyIndexedRecordsAsync(NameKey key)
+    public async Task VerifyIndexedRecordsAsync(NameKey key)
     {
         var name = await node.RecordReader.ReadNameAsync(key);
         if (name.JobSeq == 0)
@@ -256,24 +164,7 @@ internal sealed class JobLookup(Replica node)
         }
     }
 
-    private async Task<bool> IsDuplicateSubmitAsync(uint ns, HashKey hashKey, NewJob job)
-    {
-        var name = job.Id.IsEmpty ? default : await FindIdIndexRecordAsync(ns, hashKey, job.Id);
-        if (name.JobSeq == 0 || name.ContentHash != job.ContentHash)
-        {
-            return false;
-        }
-
-        if (node.Host.Read(engine => engine.Runs.IsLive(name.JobSeq)))
-        {
-            return true;
-        }
-
-        var outcome = await node.RecordReader.ReadOutcomeAsync(name.JobSeq);
-        return node.Host.Read(engine => engine.History.MustKeepFinishedJob(outcome));
-    }
-
-    private (uint Number, HashKey HashKey) FindNamespace(string ns) =>
+    public (uint Number, HashKey HashKey) FindNamespace(string ns) =>
         node.Host.Read(engine => (RequestDefaults.GetNamespaceId(engine, ns), engine.HashKey));
 
     private async Task<JobRecord> FindRecordAsync(uint ns, HashKey hashKey, byte[] id)
@@ -317,7 +208,7 @@ internal sealed class JobLookup(Replica node)
     }
 
     // Finds an ID's index record. Its sequence number is 0 if there is no such ID.
-    private async Task<NameRecord> FindIdIndexRecordAsync(uint ns, HashKey hashKey, ReadOnlyMemory<byte> id)
+    public async Task<NameRecord> FindIdIndexRecordAsync(uint ns, HashKey hashKey, ReadOnlyMemory<byte> id)
     {
         var name = await node.RecordReader.ReadNameAsync(JobIds.ComputeIdKey(hashKey, ns, id.Span));
         return name.FullJobId.IsEmpty || name.FullJobId.Span.SequenceEqual(id.Span) ? name : default;

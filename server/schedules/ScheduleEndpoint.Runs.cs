@@ -18,7 +18,7 @@ internal sealed partial class ScheduleEndpoint
 
     private const int BackfillsPerDelete = 100;
 
-    private readonly JobLookup _jobLookup = new(node);
+    private readonly SubmitPrecheck _precheck = new(node);
 
     private async Task<SubmitJobResponse> TriggerAsync(
         TriggerScheduleRequest request, ServerCallContext context, int attempt = 1)
@@ -42,8 +42,8 @@ internal sealed partial class ScheduleEndpoint
                 ? revision.Spec
                 : OverridePayload(revision.Spec, payload, Caller.FromContext(context), ns),
         };
-        ThrowIf((await _jobLookup.GetSubmitRejectionsAsync(
-            ns, [job], _jobLookup.GetSubmitRejection(ns), context.CancellationToken))[0]);
+        ThrowIf((await _precheck.GetSubmitRejectionsAsync(
+            ns, [job], _precheck.GetSubmitRejection(ns), context.CancellationToken))[0]);
         var applied = await node.ProposeAsync(
             Caller.FromContext(context), new SubmitJobs(ns, [queue], [job])
             {

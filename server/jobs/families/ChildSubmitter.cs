@@ -38,7 +38,7 @@ internal sealed class ChildSubmitter(
         await ConvertAsync(token);
         await ResolveDependenciesAsync();
         await ThrowIfAnyLeadsBackAsync(token);
-        var rejections = await new JobLookup(node).GetSubmitRejectionsAsync(
+        var rejections = await new SubmitPrecheck(node).GetSubmitRejectionsAsync(
             parent.Namespace, Children.Specs, capacityError: null, token);
         ThrowIfAny(i => rejections[i]);
         return Children.Specs.Sum(
