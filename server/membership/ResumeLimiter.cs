@@ -11,8 +11,7 @@ namespace Sched.Server.Membership;
 /// </summary>
 internal sealed class ResumeLimiter(EngineHost host, MemoryBudget budget)
 {
-    private readonly Dictionary<string, long> _pendingByNamespace = [];
-    private long _pending;
+    private readonly UsageCounts _pending = new();
 
     /// <summary>The limits for the commands of running jobs.</summary>
     public ResumeLimits Limits { get; } = new(
@@ -23,23 +22,14 @@ internal sealed class ResumeLimiter(EngineHost host, MemoryBudget budget)
     public Reservation Reserve(string ns, long references)
     {
         var (inCluster, inNamespace) = host.Read(engine => engine.Waits.CountReferences(ns));
-        inNamespace += _pendingByNamespace.GetValueOrDefault(ns);
-        if (!SharedCapacity.Allows(Limits.WaitReferences, inCluster + _pending, inNamespace, references))
+        inNamespace += _pending[ns];
+        if (!SharedCapacity.Allows(Limits.WaitReferences, inCluster + _pending.Total, inNamespace, references))
         {
             return new Reservation(ResumeErrors.TooManyWaitReferences(Limits.WaitReferences), static () => { });
         }
 
-        AddPending(ns, references);
-        return new Reservation(Rejection: null, () => AddPending(ns, -references));
-    }
-
-    private void AddPending(string ns, long count)
-    {
-        _pending += count;
-        if ((_pendingByNamespace[ns] = _pendingByNamespace.GetValueOrDefault(ns) + count) == 0)
-        {
-            _pendingByNamespace.Remove(ns);
-        }
+        _pending.Add(ns, references);
+        return new Reservation(Rejection: null, () => _pending.Add(ns, -references));
     }
 
     /// <param name="Rejection">The error if the request would exceed the limit; nothing is reserved then.</param>

@@ -7,8 +7,7 @@ namespace Sched.Server.Requests;
 internal sealed class PerClientQuota(long totalLimit)
 {
     private readonly Lock _usageLock = new();
-    private readonly Dictionary<string, long> _usageByClient = [];
-    private long _totalUsage;
+    private readonly UsageCounts _usage = new();
 
     public long MaxPerClient { get; } = totalLimit / 4;
 
@@ -17,13 +16,12 @@ internal sealed class PerClientQuota(long totalLimit)
     {
         lock (_usageLock)
         {
-            var taken = _usageByClient.GetValueOrDefault(client) + amount;
-            if (taken > MaxPerClient || _totalUsage + amount > totalLimit)
+            if (_usage[client] + amount > MaxPerClient || _usage.Total + amount > totalLimit)
             {
                 return false;
             }
 
-            (_usageByClient[client], _totalUsage) = (taken, _totalUsage + amount);
+            _usage.Add(client, amount);
             return true;
         }
     }
@@ -32,11 +30,7 @@ internal sealed class PerClientQuota(long totalLimit)
     {
         lock (_usageLock)
         {
-            _totalUsage -= amount;
-            if ((_usageByClient[client] -= amount) == 0)
-            {
-                _usageByClient.Remove(client);
-            }
+            _usage.Add(client, -amount);
         }
     }
 }

@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using Sched.Leader;
 
 namespace Sched.Server.Requests;
 
@@ -11,62 +11,29 @@ internal sealed class RequestLocks
     /// <summary>The requests that may hold or await a lock. Admission does not count those that wait.</summary>
     public const int MaxRequestsPerNamespace = 1_024;
 
-    // The first request in each queue holds the lock.
-    private readonly Dictionary<(string Namespace, string Name), LinkedList<TaskCompletionSource>> _queues = [];
-    private readonly Dictionary<string, int> _requestCountsByNamespace = [];
+    private readonly KeyedSemaphore<(string Namespace, string Name)> _locks = new(permits: 1);
+    private readonly UsageCounts _requestCounts = new();
 
     /// <summary>Runs an action once no other action holds the name's lock. The token cancels only the wait.</summary>
     /// <exception cref="ThrottledException">The namespace has too many requests here.</exception>
     public async Task<T> RunLockedAsync<T>(
         Caller caller, string ns, string name, Func<Task<T>> action, CancellationToken token)
     {
-        var turn = Enqueue(ns, name) ?? throw new ThrottledException(ns, caller.Seat.Class);
+        if (_requestCounts[ns] == MaxRequestsPerNamespace)
+        {
+            throw new ThrottledException(ns, caller.Seat.Class);
+        }
+
+        _requestCounts.Add(ns, 1);
         try
         {
-            if (turn.Previous is not null)
-            {
-                // The holder of the lock needs a seat to continue.
-                await caller.Seat.WaitWithoutSeatAsync(turn.Value.Task.WaitAsync(token));
-            }
-
-            return await action();
+            // The holder of the lock needs a seat to continue.
+            return await _locks.RunAsync(
+                (ns, name), action, turn => caller.Seat.WaitWithoutSeatAsync(turn.WaitAsync(token)));
         }
         finally
         {
-            Dequeue(ns, name, turn);
-        }
-    }
-
-    private LinkedListNode<TaskCompletionSource>? Enqueue(string ns, string name)
-    {
-        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(_requestCountsByNamespace, ns, out _);
-        if (count == MaxRequestsPerNamespace)
-        {
-            return null;
-        }
-
-        count++;
-        var queue = CollectionsMarshal.GetValueRefOrAddDefault(_queues, (ns, name), out _) ??= [];
-        return queue.AddLast(new TaskCompletionSource());
-    }
-
-    private void Dequeue(string ns, string name, LinkedListNode<TaskCompletionSource> turn)
-    {
-        if (--_requestCountsByNamespace[ns] == 0)
-        {
-            _requestCountsByNamespace.Remove(ns);
-        }
-
-        var queue = turn.List!;
-        queue.Remove(turn);
-        if (queue.First is { } first)
-        {
-            // If only a waiter has left, this is the holder, which no longer awaits its turn.
-            first.Value.TrySetResult();
-        }
-        else
-        {
-            _queues.Remove((ns, name));
+            _requestCounts.Add(ns, -1);
         }
     }
 }
