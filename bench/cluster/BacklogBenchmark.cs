@@ -1,6 +1,5 @@
 using Sched.JepsenStyle;
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.Sdk;
 
 namespace Sched.ClusterBench;

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Sched.JepsenStyle.History;
+using Sched.JepsenStyle;
 using Sched.Sdk;
 
 namespace Sched.ClusterBench;

@@ -1,5 +1,4 @@
 using Sched.JepsenStyle;
-using Sched.JepsenStyle.History;
 
 namespace Sched.ClusterBench;
 

@@ -3,7 +3,6 @@ using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Sched.JepsenStyle;
-using Sched.JepsenStyle.History;
 using Sched.Sdk;
 using Sched.V1;
 

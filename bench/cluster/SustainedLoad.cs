@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.History;
+using Sched.JepsenStyle;
 using Sched.Sdk;
 
 namespace Sched.ClusterBench;

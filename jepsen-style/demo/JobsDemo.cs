@@ -1,7 +1,7 @@
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.JepsenStyle.Workers;
 using Sched.Sdk;
+using Sched.Tests.BlackBox;
 
 namespace Sched.JepsenStyle.Demo;
 
@@ -53,19 +53,16 @@ internal sealed class JobsDemo(HarnessRun harness, LocalCluster cluster, Watched
         var killedUs = await KillAndRestartAsync(start, cancellation);
         await probing;
         var ended = await TimedSchedule.WaitForEndAsync(client, schedules, start + Timeout, cancellation);
-        await jobs.FinishAsync(Timeout, cancellation);
-
-        // Query the cluster only for jobs that did not succeed on the first attempt. For the rest, the workers'
-        // histories are enough.
-        await jobs.ReadJobsAsync(
-            static run => run is not { HasSucceeded: true, Starts: [{ Attempt: 1 }] }, cancellation);
+        var result = await jobs.FinishAsync(Timeout, cancellation);
+        var seen = new Observations(jobs.History);
+        var lines = jobs.Workers.ReadLogs().Values.SelectMany(static log => log);
+        long[] answersUs = [.. probes.Submits.Select(static probe => WallClock.UsOf(probe.At) + probe.Us).Order()];
         return new JobsReport(
-            HistoryCheckResult.Of(
-                jobs.Histories, probes.Submits.Select(static probe => WallClock.UsOf(probe.At) + probe.Us)),
-            SchedulesCheckResult.Of(schedules, ended, jobs.ScheduleRuns).Total,
-            Normal: StartLatency.Of(jobs.Histories, dueUs => dueUs > spikeUs && dueUs < killedUs),
-            Failover: StartLatency.Of(jobs.Histories, dueUs => dueUs >= killedUs),
-            Spike: StartLatency.Of(jobs.Histories, dueUs => dueUs == spikeUs));
+            result, SchedulesCheckResult.Of(schedules, ended, OccurrenceRun.Parse(lines)).Total,
+            LeaderlessUs: answersUs.Zip(answersUs.Skip(1), static (one, next) => next - one).DefaultIfEmpty().Max(),
+            Normal: StartLatency.SinceDue(seen, dueUs => dueUs > spikeUs && dueUs < killedUs),
+            Failover: StartLatency.SinceDue(seen, dueUs => dueUs >= killedUs),
+            Spike: StartLatency.SinceDue(seen, dueUs => dueUs == spikeUs));
     }
 
     /// <returns>The due time of the spike, in microseconds.</returns>

@@ -1,15 +1,15 @@
 using System.Globalization;
-using Sched.JepsenStyle.History;
 using Spectre.Console;
 
 namespace Sched.JepsenStyle.Demo;
 
 /// <summary>The result of <see cref="JobsDemo"/>.</summary>
+/// <param name="LeaderlessUs">The longest gap between two acknowledged probe submits.</param>
 /// <param name="Normal">Jobs of the steady load that were due before the leader was killed.</param>
 /// <param name="Failover">Jobs of the steady load that were due after the leader was killed.</param>
 internal sealed record JobsReport(
-    HistoryCheckResult Jobs, ScheduleKindResult Schedules, StartLatency Normal, StartLatency Failover,
-    StartLatency Spike)
+    JobsCheckResult Jobs, ScheduleKindResult Schedules, long LeaderlessUs, StartLatency Normal,
+    StartLatency Failover, StartLatency Spike)
 {
     public bool Holds => Jobs.Holds && Schedules.Holds;
 
@@ -17,7 +17,9 @@ internal sealed record JobsReport(
     {
         AnsiConsole.Write(CountTable());
         AnsiConsole.Write(LatencyTable());
-        Console.WriteLine($"Longest pause in accepting new jobs during the failover: {Format(Jobs.LeaderlessMs)} ms.");
+        Console.WriteLine(
+            $"Longest pause in accepting new jobs during the failover: {Format(LeaderlessUs / WallClock.UsPerMs)} ms.");
+        Array.ForEach(Jobs.Violations, Console.WriteLine);
         Console.WriteLine(Holds
             ? "PASSED: no job was lost, started early or run twice without a record."
             : "FAILED: a count differs from its expected value.");
@@ -27,17 +29,15 @@ internal sealed record JobsReport(
     {
         (string Label, int Count, int? Expected)[] rows =
         [
-            ("Jobs submitted", Jobs.Submitted + Jobs.Unacknowledged, null),
-            ("  accepted by the cluster", Jobs.Submitted, Jobs.Submitted + Jobs.Unacknowledged),
+            ("Jobs submitted", Jobs.Submitted, null),
+            ("  accepted by the cluster", Jobs.Accepted, Jobs.Submitted),
             ("  succeeded", Jobs.Succeeded, Jobs.Submitted),
-            ("  lost", Jobs.Lost, 0),
-            ("  started before their due time", Jobs.Early, 0),
-            ("  retried after a crash (recorded in history)", Jobs.RerunsRecorded, null),
-            ("  run twice without a record", Jobs.SilentDoubles, 0),
+            ("  retried after a crash (recorded in history)", Jobs.Reruns, null),
+            ("Guarantees violated (lost, early, silent rerun, ...)", Jobs.Violations.Length, 0),
             ("Schedule runs due", Schedules.Occurrences, null),
             ("  missed", Schedules.Missing, 0),
             ("  duplicated", Schedules.Doubled, 0),
-            ("Jobs that ran without being submitted or scheduled", Jobs.Outsiders + Schedules.Strange, 0),
+            ("  run at another time", Schedules.Strange, 0),
         ];
         var table = NewTable("Checked against the workers' logs", "Count", "Expected");
         foreach (var (label, count, expected) in rows)

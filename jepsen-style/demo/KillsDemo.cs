@@ -1,5 +1,5 @@
-using Sched.JepsenStyle.History;
 using Sched.JepsenStyle.Workers;
+using Sched.Tests.BlackBox;
 
 namespace Sched.JepsenStyle.Demo;
 
@@ -51,16 +51,10 @@ internal static class KillsDemo
             Enumerable.Range(0, count).Select(number => startUs + (number * stepMs * WallClock.UsPerMs)), cancellation);
         var term = (await client.ReadClusterAsync(cancellation)).Term;
         var deathsUs = await KillAsync(harness, jobs.Workers, plan.Workers, kills, startUs, cancellation);
-        await jobs.FinishAsync((3 * plan.Ttl) + TimeSpan.FromSeconds(60), cancellation);
-        await jobs.ReadJobsAsync(static _ => true, cancellation);
-
-        var promises = HistoryCheckResult.Of(jobs.Histories, []);
-        var timesUs = RestartLatency.TimesUs(jobs.Histories, deathsUs);
-        var (p50, p99) = (Percentile.Ms(timesUs, 50), Percentile.Ms(timesUs, 99));
+        var promises = await jobs.FinishAsync((3 * plan.Ttl) + TimeSpan.FromSeconds(60), cancellation);
+        var (reruns, p50, p99, _) = StartLatency.SinceDeath(new Observations(jobs.History), deathsUs);
         var elections = (await client.ReadClusterAsync(cancellation)).Term - term;
-        harness.Print(
-            "kills",
-            new { kills, Reruns = timesUs.Length, RerunP50Ms = p50, RerunP99Ms = p99, elections, promises });
+        harness.Print("kills", new { kills, reruns, RerunP50Ms = p50, RerunP99Ms = p99, elections, promises });
         return promises.Holds && (kills < KillsToCheckTimes
             || (p50 <= (plan.Ttl + MedianOverTtl).TotalMilliseconds
                 && p99 <= (plan.Ttl + NearlyAllOverTtl).TotalMilliseconds));

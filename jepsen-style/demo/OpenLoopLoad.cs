@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Sched.JepsenStyle.History;
 using Sched.Sdk;
 
 namespace Sched.JepsenStyle.Demo;

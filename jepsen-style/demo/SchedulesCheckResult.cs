@@ -1,5 +1,5 @@
 using System.Globalization;
-using Sched.JepsenStyle.History;
+using Sched.JepsenStyle.Workers;
 using Sched.Sdk;
 using Spectre.Console;
 

@@ -1,5 +1,4 @@
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.JepsenStyle.Workers;
 using Spectre.Console;
 
@@ -60,9 +59,8 @@ internal sealed class SchedulesDemo(HarnessRun harness, LocalCluster cluster)
 
         var ended = await TimedSchedule.WaitForEndAsync(client, schedules, start + length + EndTimeout, cancellation);
         await workers.StopAllAsync();
-        var entries = new List<HistoryEvent>();
-        workers.ReadNew(entries.Add);
-        return SchedulesCheckResult.Of(schedules, ended, [.. entries.OfType<OccurrenceRun>()]);
+        var runs = OccurrenceRun.Parse(workers.ReadLogs().Values.SelectMany(static log => log));
+        return SchedulesCheckResult.Of(schedules, ended, runs);
     }
 
     // Kills the leader a few milliseconds after an occurrence. Each kill uses a different delay, so that it interrupts

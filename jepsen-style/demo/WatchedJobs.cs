@@ -1,14 +1,12 @@
+using Google.Protobuf.WellKnownTypes;
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.JepsenStyle.Workers;
 using Sched.Sdk;
+using Sched.Tests.BlackBox;
 
 namespace Sched.JepsenStyle.Demo;
 
-/// <summary>
-/// Submits jobs and runs them on workers that record what they observe. Each job's final history combines its submit,
-/// the workers' events and the attempts stored in the cluster.
-/// </summary>
+/// <summary>Submits jobs, runs them on workers that record what they observe, and checks the history.</summary>
 internal sealed class WatchedJobs(HarnessRun harness, LocalCluster cluster, WorkerPlan plan) : IDisposable
 {
     private const int JobsPerCall = 2_000;
@@ -24,10 +22,7 @@ internal sealed class WatchedJobs(HarnessRun harness, LocalCluster cluster, Work
 
     public WorkerProcesses Workers { get; } = new(plan, string.Join(',', cluster.Endpoints), harness.Directory);
 
-    public RunHistories Histories { get; } = new();
-
-    /// <summary>The schedule runs that the workers saw. They are not in <see cref="Histories"/>.</summary>
-    public IReadOnlyList<OccurrenceRun> ScheduleRuns { get; private set; } = [];
+    public History History { get; } = new(TimeProvider.System.GetUtcNow) { ClockTolerance = TimeSpan.Zero };
 
     /// <summary>Starts the workers one at a time, so that they do not starve the nodes of CPU.</summary>
     public async Task StartWorkersAsync(CancellationToken cancellation)
@@ -46,27 +41,38 @@ internal sealed class WatchedJobs(HarnessRun harness, LocalCluster cluster, Work
     {
         foreach (var duesUs in allDuesUs.Chunk(JobsPerCall))
         {
-            var results = await _client.TrySubmitManyAsync([.. duesUs.Select(NewJob)], cancellation);
-            foreach (var (result, dueUs) in results.Zip(duesUs))
+            // The SDK chooses the IDs, so that it can send the jobs as a block.
+            var (request, response) = (new V1.SubmitJobsRequest(), new V1.SubmitJobsResponse());
+            await History.CallAsync("sdk", "SubmitJobs", request, async () =>
             {
-                Histories.Add(new RequestedJob(result.Id, dueUs, Acknowledged: result.Job is not null));
-            }
+                var results = await _client.TrySubmitManyAsync([.. duesUs.Select(NewJob)], cancellation);
+                foreach (var (result, dueUs) in results.Zip(duesUs))
+                {
+                    var due = WallClock.At(dueUs).ToTimestamp();
+                    request.Jobs.Add(new V1.JobSpec { Id = result.Id, Queue = plan.Queue, Due = due });
+                    response.Results.Add(new V1.SubmitResult { Submitted = result.Job is null ? null : new() });
+                }
+
+                return new Reply(response);
+            });
         }
     }
 
-    /// <summary>Waits until all jobs finish or the timeout expires, then reads the workers' histories.</summary>
-    public async Task FinishAsync(TimeSpan limit, CancellationToken cancellation)
+    /// <summary>Waits until all jobs finish or the timeout expires, then reads every job and checks it.</summary>
+    public async Task<JobsCheckResult> FinishAsync(TimeSpan limit, CancellationToken cancellation)
     {
         await DrainAsync(limit, cancellation);
         await Workers.StopAllAsync();
-        var entries = new List<HistoryEvent>();
-        Workers.ReadNew(entries.Add);
-        ScheduleRuns = [.. entries.OfType<OccurrenceRun>()];
-        var scheduled = ScheduleRuns.Select(static run => run.Job).ToHashSet();
-        foreach (var entry in entries.Where(entry => !scheduled.Contains(entry.Job)))
+        using var reader = new SdkClient("sdk", new SchedClientOptions { Endpoints = cluster.Endpoints });
+        var reads = new Observations(History).Jobs.Select(static job => new V1.GetJobRequest { Id = job.Id });
+        foreach (var chunk in reads.Chunk(ConcurrentReads))
         {
-            Histories.Add(entry);
+            cancellation.ThrowIfCancellationRequested();
+            await Task.WhenAll(
+                chunk.Select(get => History.CallAsync("sdk", "GetJob", get, () => reader.CallAsync("GetJob", get))));
         }
+
+        return JobsCheckResult.Of(History, Workers.ReadLogs());
     }
 
     /// <summary>Waits until all jobs have finished, or for the given time.</summary>
@@ -89,17 +95,6 @@ internal sealed class WatchedJobs(HarnessRun harness, LocalCluster cluster, Work
             }
 
             await Task.Delay(Pause, cancellation);
-        }
-    }
-
-    /// <summary>Reads the state and attempts of jobs from the cluster.</summary>
-    public async Task ReadJobsAsync(Func<RunHistory, bool> isWanted, CancellationToken cancellation)
-    {
-        string[] wanted = [.. Histories.All.Where(run => run.IsAcknowledged && isWanted(run)).Select(run => run.Job)];
-        foreach (var ids in wanted.Chunk(ConcurrentReads))
-        {
-            var jobs = await Task.WhenAll(ids.Select(id => _client.GetAsync(id, cancellation)));
-            Array.ForEach(jobs, Histories.Add);
         }
     }
 

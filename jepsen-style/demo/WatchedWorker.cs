@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.History;
+using Sched.JepsenStyle.Workers;
 using Sched.Tests.Nodes;
 
 namespace Sched.JepsenStyle.Demo;
@@ -9,29 +9,22 @@ internal sealed class WatchedWorker(string name, RunningProgram process, string 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    private readonly HistoryReader _history = new(history);
-    private readonly List<HistoryEvent> _entries = [];
-
-    public IReadOnlyList<HistoryEvent> Entries => _entries;
-
-    /// <summary>Waits for a matching history event.</summary>
-    public async Task<T> SeeAsync<T>(Predicate<T> isMeant, CancellationToken cancellation)
-        where T : HistoryEvent
+    /// <summary>Waits for a line of the <see cref="HandlerLog"/> of one of these kinds, and splits it.</summary>
+    public async Task<string[]> SeeAsync(string[] kinds, CancellationToken cancellation)
     {
         var start = TimeProvider.System.GetTimestamp();
         while (TimeProvider.System.GetElapsedTime(start) < Timeout && !process.HasExited)
         {
-            _history.ReadNew(_entries.Add);
-            if (_entries.OfType<T>().FirstOrDefault(entry => isMeant(entry)) is { } entry)
+            var lines = HandlerLog.ReadLines(history).Select(static line => line.Split(' '));
+            if (lines.FirstOrDefault(words => kinds.Contains(words[0])) is { } found)
             {
-                return entry;
+                return found;
             }
 
             await Task.Delay(Pause, cancellation);
         }
 
-        throw new InvalidOperationException(
-            $"Worker {name} recorded no {typeof(T).Name} event; see its log.");
+        throw new InvalidOperationException($"Worker {name} recorded no '{kinds[0]}' line; see its log.");
     }
 
     public void StandStill() => process.Signal(UnixSignal.Stop);

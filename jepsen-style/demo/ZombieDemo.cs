@@ -1,5 +1,4 @@
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.JepsenStyle.Workers;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
@@ -37,32 +36,32 @@ internal sealed class ZombieDemo(HarnessRun harness, LocalCluster cluster)
         harness.Say("Submitted a job that writes a report. Starting worker A.");
 
         using var a = Start("A", LongWork);
-        var first = await a.SeeAsync<RunStarted>(static _ => true, cancellation);
-        harness.Say($"Worker A leased the job with fencing token {first.Token}.");
+        var first = (await a.SeeAsync(["start"], cancellation))[1];
+        harness.Say($"Worker A leased the job with fencing token {first}.");
         a.StandStill();
         harness.Say("Froze A mid-job (SIGSTOP). Starting worker B.");
 
         using var b = Start("B", ShortWork);
-        var second = await b.SeeAsync<RunStarted>(static _ => true, cancellation);
-        harness.Say($"A missed its keep-alives, so its lease expired. B leased the job with token {second.Token}.");
-        await b.SeeAsync<RunAcked>(static ack => ack.Answer == AckResponse.Accepted, cancellation);
+        var second = (await b.SeeAsync(["start"], cancellation))[1];
+        harness.Say($"A missed its keep-alives, so its lease expired. B leased the job with token {second}.");
+        await b.SeeAsync(["accepted"], cancellation);
         harness.Say("B wrote the report. The cluster accepted B's ack, and the job succeeded.");
 
         a.GoOn();
         harness.Say("Resumed A (SIGCONT). It is now a zombie: it has no lease, but still writes its report.");
-        var write = await a.SeeAsync<StoreResponded>(static _ => true, cancellation);
-        harness.Say(write.IsWritten
+        var isWritten = bool.Parse((await a.SeeAsync(["store"], cancellation))[2]);
+        harness.Say(isWritten
             ? "FAILED: the store accepted the zombie's write."
-            : $"The store rejected the write: fencing token {first.Token} is stale.");
-        var ack = await a.SeeAsync<RunAcked>(static ack => ack.Answer != AckResponse.Lost, cancellation);
-        harness.Say(ack.Answer == AckResponse.Rejected
+            : $"The store rejected the write: fencing token {first} is stale.");
+        var isAckRejected = await a.SeeAsync(["rejected", "accepted"], cancellation) is ["rejected", ..];
+        harness.Say(isAckRejected
             ? "A reported success. The cluster rejected that too, because A lost its lease."
             : "FAILED: the cluster accepted the zombie's ack.");
 
         var value = await File.ReadAllTextAsync(_report, cancellation);
         var unfenced = await File.ReadAllTextAsync(NonCancellingHandler.WithoutFence(_report), cancellation);
         harness.Say($"The report was {value}. An unfenced copy, which both also wrote, was {unfenced}.");
-        return ZombieCheckResult.Of([.. a.Entries, .. b.Entries], value, NonCancellingHandler.TextOf("B"));
+        return new ZombieCheckResult(isAckRejected, !isWritten, value);
     }
 
     private WatchedWorker Start(string name, TimeSpan handlerTime)
@@ -80,14 +79,8 @@ internal sealed class ZombieDemo(HarnessRun harness, LocalCluster cluster)
     }
 }
 
-/// <summary>The number of acks and store writes that were rejected, and the final value in the fenced store.</summary>
-internal sealed record ZombieCheckResult(int AcksRejected, int StoreWritesRejected, string StoreValue, bool Holds)
+/// <summary>Whether the zombie's ack and write were rejected, and the final value in the fenced store.</summary>
+internal sealed record ZombieCheckResult(bool IsAckRejected, bool IsWriteRejected, string StoreValue)
 {
-    /// <param name="newestValue">The value written with the newest fencing token.</param>
-    public static ZombieCheckResult Of(IReadOnlyCollection<HistoryEvent> entries, string storeValue, string newestValue)
-    {
-        var acks = entries.Count(static entry => entry is RunAcked { Answer: AckResponse.Rejected });
-        var writes = entries.Count(static entry => entry is StoreResponded { IsWritten: false });
-        return new ZombieCheckResult(acks, writes, storeValue, acks > 0 && writes > 0 && storeValue == newestValue);
-    }
+    public bool Holds => IsAckRejected && IsWriteRejected && StoreValue == NonCancellingHandler.TextOf("B");
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Sched.JepsenStyle.History;
 using Sched.Sdk;
 using Sched.Tests.Production;
 

@@ -1,3 +1,4 @@
+using Sched.Tests.BlackBox;
 using Sched.Tests.Nodes;
 using Sched.Tests.Production;
 
@@ -5,7 +6,7 @@ namespace Sched.JepsenStyle.Guarantees;
 
 /// <summary>Injects one fault after another into the nodes, and independently into the applications.</summary>
 internal sealed class FaultInjector(
-    ProductionCluster cluster, IWorkerProgram[] workers, FaultyNetwork network, Tests.BlackBox.History history,
+    ProductionCluster cluster, IWorkerProgram[] workers, FaultyNetwork network, History history,
     int seed)
 {
     private const int MaxNodeFaultMs = 5_000;

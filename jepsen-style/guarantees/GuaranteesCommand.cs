@@ -32,7 +32,7 @@ internal static class GuaranteesCommand
         var duration = TimeSpan.FromSeconds(harness.Options.Number("--secs", 60, 1, 600));
 
         // All processes share one clock, but some report whole milliseconds.
-        var history = new Tests.BlackBox.History(TimeProvider.System.GetUtcNow)
+        var history = new History(TimeProvider.System.GetUtcNow)
         {
             ClockTolerance = TimeSpan.FromMilliseconds(2),
         };
@@ -94,7 +94,7 @@ internal static class GuaranteesCommand
         return findings.Length == 0;
     }
 
-    private static bool Report(HarnessRun harness, int seed, Tests.BlackBox.History history, string? unrest)
+    private static bool Report(HarnessRun harness, int seed, History history, string? unrest)
     {
         var violations = GuaranteeChecker.Check(history);
         if (violations.Length > 0 || unrest is not null)

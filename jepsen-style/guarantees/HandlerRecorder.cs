@@ -4,7 +4,7 @@ using Sched.Tests.BlackBox;
 namespace Sched.JepsenStyle.Guarantees;
 
 /// <summary>Adds a worker to a history, and then the lines that its driver prints about its handlers.</summary>
-internal sealed class HandlerRecorder(Tests.BlackBox.History history, WorkerProcess worker)
+internal sealed class HandlerRecorder(History history, WorkerProcess worker)
 {
     private readonly Dictionary<long, HandlerRun> _runs = [];
     private readonly WorkerProcess _worker = history.AddWorker(worker);

@@ -22,10 +22,10 @@ internal sealed class RemoteHandlers : IDisposable
     private static readonly TimeProvider Time = TimeProvider.System;
 
     private readonly HttpListener _listener = new();
-    private readonly Tests.BlackBox.History _history;
+    private readonly History _history;
     private Task _serving = Task.CompletedTask;
 
-    public RemoteHandlers(Tests.BlackBox.History history, string endpoints, string[] launcher)
+    public RemoteHandlers(History history, string endpoints, string[] launcher)
     {
         _history = history;
         Url = new Uri($"http://127.0.0.1:{FindFreePort()}/");

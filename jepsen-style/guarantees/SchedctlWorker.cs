@@ -7,7 +7,7 @@ namespace Sched.JepsenStyle.Guarantees;
 /// <summary>A <c>schedctl worker</c> process for one queue, after which it is named.</summary>
 /// <param name="arguments">The subcommand, followed by its own arguments.</param>
 internal sealed class SchedctlWorker(
-    Tests.BlackBox.History history, string queue, string[] launcher, string endpoints, string[] arguments)
+    History history, string queue, string[] launcher, string endpoints, string[] arguments)
     : IWorkerProgram, IDisposable
 {
     private const int Slots = 4;

@@ -14,7 +14,7 @@ internal sealed class CrossGroupRules
     // For each revision, the ticks at which the first response with it ended, and the last read with it started.
     private readonly Dictionary<long, (long FirstEnd, long LastReadStart)> _revisions = [];
 
-    public void Add(Tests.BlackBox.History group)
+    public void Add(History group)
     {
         _tokens.AddRange(group.Runs.Select(static run => run.Token).Distinct());
         foreach (var call in group.Calls)

@@ -9,7 +9,7 @@ internal static class PartitionReader
 {
     /// <summary>Returns the complete history of each group in the file.</summary>
     /// <exception cref="EndOfStreamException">The file is truncated.</exception>
-    public static IEnumerable<Tests.BlackBox.History> Read(string path)
+    public static IEnumerable<History> Read(string path)
     {
         var calls = new List<(string Group, Call Call)>();
         var lines = new List<(string Group, WorkerLine Line)>();
@@ -34,7 +34,7 @@ internal static class PartitionReader
             .Select(name => HistoryOf(callsByGroup[name], linesByGroup[name]));
     }
 
-    private static Tests.BlackBox.History HistoryOf(IEnumerable<Call> calls, IEnumerable<WorkerLine> lines)
+    private static History HistoryOf(IEnumerable<Call> calls, IEnumerable<WorkerLine> lines)
     {
         var history = SoakClient.NewHistory();
         history.Calls.AddRange(calls.OrderBy(static call => call.Start));

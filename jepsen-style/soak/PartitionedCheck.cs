@@ -67,7 +67,7 @@ internal sealed class PartitionedCheck
         }
     }
 
-    private void Add(Tests.BlackBox.History group, Violation[] violations)
+    private void Add(History group, Violation[] violations)
     {
         lock (_lock)
         {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.Tests.Nodes;
 
 namespace Sched.JepsenStyle.Soak;

@@ -21,7 +21,7 @@ internal sealed class SoakClient(IClient client, PartitionWriter writer)
     public long FinishedJobs => Interlocked.Read(ref _finishedJobs);
 
     // All processes share one clock, but some report whole milliseconds.
-    public static Tests.BlackBox.History NewHistory() =>
+    public static History NewHistory() =>
         new(TimeProvider.System.GetUtcNow) { ClockTolerance = TimeSpan.FromMilliseconds(2) };
 
     /// <summary>Returns an application for calls that belong to no group.</summary>

@@ -1,5 +1,4 @@
 using Sched.Fencing;
-using Sched.JepsenStyle.History;
 using Sched.Sdk;
 
 namespace Sched.JepsenStyle.Workers;
@@ -8,7 +7,7 @@ namespace Sched.JepsenStyle.Workers;
 /// A handler that ignores cancellation, as some libraries do. It writes its report to two files, only one of which is
 /// protected by fencing tokens.
 /// </summary>
-internal sealed class NonCancellingHandler(string worker, string report, TimeSpan handlerTime, HistoryWriter history)
+internal sealed class NonCancellingHandler(string worker, string report, TimeSpan handlerTime, HandlerLog log)
 {
     public static string WithoutFence(string report) => $"{report}.without-fence";
 
@@ -20,7 +19,7 @@ internal sealed class NonCancellingHandler(string worker, string report, TimeSpa
         await Task.Delay(handlerTime, deaf);
         await File.WriteAllTextAsync(WithoutFence(report), TextOf(worker), deaf);
         var isWritten = await FencedFile.TryWriteAsync(report, job.FencingToken, TextOf(worker), deaf);
-        history.Append(new StoreResponded(job.Id, job.FencingToken, isWritten));
+        log.Append($"store {job.FencingToken} {isWritten}");
         return JobResult.Success();
     }
 }

@@ -1,5 +1,4 @@
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.Tests.Nodes;
 
 namespace Sched.JepsenStyle.Workers;
@@ -17,9 +16,6 @@ internal sealed record WorkerPlan
 
     public required TimeSpan HandlerTime { get; init; }
 
-    /// <summary>One in this many attempts fails and is retried; 0 for none.</summary>
-    public int FailEvery { get; init; }
-
     /// <summary>The session TTL, in whole seconds.</summary>
     public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(3);
 }
@@ -32,11 +28,9 @@ internal sealed class WorkerProcesses(WorkerPlan plan, string endpoints, string 
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
-    // Guards the history readers: workers start while histories are being read.
-    private readonly Lock _lock = new();
     private readonly RunningProgram?[] _processes = new RunningProgram?[plan.Workers];
     private readonly string[] _names = new string[plan.Workers];
-    private readonly List<HistoryReader> _histories = [];
+    private readonly List<string> _allNames = [];
 
     /// <summary>The worker's current name; it changes with each start.</summary>
     public string NameOf(int index) => _names[index];
@@ -52,30 +46,23 @@ internal sealed class WorkerProcesses(WorkerPlan plan, string endpoints, string 
     public void Start(int index)
     {
         _processes[index]?.Dispose();
-        var (name, history) = NewLife(index);
+        var name = _names[index] = $"w{index + 1}-{_allNames.Count + 1}";
+        _allNames.Add(name);
         _processes[index] = RunningProgram.WithLog(
             Path.Combine(directory, $"{name}.log"),
             CurrentExecutable.Path,
             [
-                .. WorkerProgram.CommandLine(endpoints, name, plan.Queue, history, plan.Slots, plan.HandlerTime),
+                .. WorkerProgram.CommandLine(
+                    endpoints, name, plan.Queue, HistoryOf(name), plan.Slots, plan.HandlerTime),
                 "--ttl-secs", $"{(int)plan.Ttl.TotalSeconds}", "--namespace", plan.Namespace,
-                "--fail-every", $"{plan.FailEvery}",
             ]);
     }
 
     public Task KillAsync(int index) => _processes[index]!.KillAsync();
 
-    /// <summary>Reads new events from all histories, including those of dead workers.</summary>
-    public void ReadNew(Action<HistoryEvent> take)
-    {
-        HistoryReader[] histories;
-        lock (_lock)
-        {
-            histories = [.. _histories];
-        }
-
-        Array.ForEach(histories, history => history.ReadNew(take));
-    }
+    /// <summary>Reads the <see cref="HandlerLog"/> of each worker by its name, including the dead workers.</summary>
+    public Dictionary<string, string[]> ReadLogs() =>
+        _allNames.ToDictionary(static name => name, name => HandlerLog.ReadLines(HistoryOf(name)));
 
     /// <summary>Stops all workers gracefully, so that they release their leases.</summary>
     public Task StopAllAsync() => Task.WhenAll(
@@ -85,15 +72,5 @@ internal sealed class WorkerProcesses(WorkerPlan plan, string endpoints, string 
 
     public void Dispose() => Array.ForEach(_processes, process => process?.Dispose());
 
-    private (string Name, string History) NewLife(int index)
-    {
-        lock (_lock)
-        {
-            var name = $"w{index + 1}-{_histories.Count + 1}";
-            var history = Path.Combine(directory, $"{name}.history");
-            _histories.Add(new HistoryReader(history));
-            _names[index] = name;
-            return (name, history);
-        }
-    }
+    private string HistoryOf(string name) => Path.Combine(directory, $"{name}.history");
 }

@@ -1,5 +1,4 @@
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.Sdk;
 
 namespace Sched.JepsenStyle.Workers;
@@ -31,13 +30,12 @@ internal static class WorkerProgram
     {
         var arguments = Arguments.Parse(
             words.Span, "--endpoints", "--name", "--queue", "--history", "--slots", "--handler-ms", "--ttl-secs",
-            "--namespace", "--report", "--fail-every");
-        var failEvery = arguments.Number("--fail-every", 0, 0, int.MaxValue);
+            "--namespace", "--report");
         var handlerTime = TimeSpan.FromMilliseconds(arguments.Number("--handler-ms", 5, 0, MaxHandlerMs));
-        using var history = new HistoryWriter(arguments.RequiredText("--history"));
+        using var history = new HandlerLog(arguments.RequiredText("--history"));
         JobHandler handler = arguments.Text("--report") is { } report
             ? new NonCancellingHandler(arguments.RequiredText("--name"), report, handlerTime, history).HandleAsync
-            : (job, stop) => HandleAsync(job, history, handlerTime, failEvery, stop);
+            : (job, stop) => HandleAsync(job, history, handlerTime, stop);
         var worker = new JobWorker(OptionsFrom(arguments, history), handler);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var running = worker.RunAsync(stop.Token);
@@ -47,7 +45,7 @@ internal static class WorkerProgram
         return true;
     }
 
-    private static JobWorkerOptions OptionsFrom(Arguments arguments, HistoryWriter history)
+    private static JobWorkerOptions OptionsFrom(Arguments arguments, HandlerLog history)
     {
         var slots = arguments.Number("--slots", 64, 1, MaxSlots);
         return new JobWorkerOptions
@@ -60,22 +58,16 @@ internal static class WorkerProgram
             Prefetch = slots,
             SessionTtl = TimeSpan.FromSeconds(
                 arguments.Number("--ttl-secs", MinTtlSeconds, MinTtlSeconds, MaxTtlSeconds)),
-            Observer = new HistoryObserver(history),
+            Observer = history,
             Logger = new LineLogger(Console.Error),
         };
     }
 
     private static async ValueTask<JobResult> HandleAsync(
-        JobContext job, HistoryWriter history, TimeSpan handlerTime, int failEvery, CancellationToken stop)
+        JobContext job, HandlerLog history, TimeSpan handlerTime, CancellationToken stop)
     {
         await Task.Delay(handlerTime, stop);
-        if (failEvery > 0 && job.FencingToken % failEvery == 0)
-        {
-            history.Append(new RunEnded(job.Id, job.FencingToken, HandlerOutcome.Failure));
-            return JobResult.Retry("This attempt fails on purpose.");
-        }
-
-        history.Append(new RunEnded(job.Id, job.FencingToken, HandlerOutcome.Success));
+        history.OnSuccess(job);
         return JobResult.Success();
     }
 

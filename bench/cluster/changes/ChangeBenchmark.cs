@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Sched.ClusterBench.Isolation;
 using Sched.JepsenStyle;
 using Sched.JepsenStyle.Cluster;
-using Sched.JepsenStyle.History;
 using Sched.Sdk;
 
 namespace Sched.ClusterBench.Changes;

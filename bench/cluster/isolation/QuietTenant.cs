@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Sched.JepsenStyle.History;
+using Sched.JepsenStyle;
 using Sched.Sdk;
 
 namespace Sched.ClusterBench.Isolation;

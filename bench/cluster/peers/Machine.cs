@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.History;
+using Sched.JepsenStyle;
 
 namespace Sched.ClusterBench.Peers;
 

@@ -2,7 +2,6 @@ using System.Net;
 using Sched.JepsenStyle;
 using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Demo;
-using Sched.JepsenStyle.History;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
 

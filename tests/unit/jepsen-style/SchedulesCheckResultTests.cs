@@ -1,5 +1,5 @@
 using Sched.JepsenStyle.Demo;
-using Sched.JepsenStyle.History;
+using Sched.JepsenStyle.Workers;
 using Sched.Sdk;
 using Xunit;
 
@@ -13,7 +13,7 @@ public sealed class SchedulesCheckResultTests
     private static readonly TimedSchedule Schedule = TimedSchedule.Mix("q", 1, Start, Start.AddSeconds(3))[0];
 
     private static readonly OccurrenceRun[] Runs =
-        [.. Schedule.Occurrences().Select(static ms => new OccurrenceRun($"job-{ms}", 1, Schedule.Name, ms))];
+        [.. Schedule.Occurrences().Select(static ms => new OccurrenceRun($"job-{ms}", Schedule.Name, ms))];
 
     [Fact]
     public void One_outcome_and_one_run_for_each_occurrence_pass()
@@ -41,11 +41,11 @@ public sealed class SchedulesCheckResultTests
 
     [Fact]
     public void A_second_attempt_does_not_count_as_a_second_run() =>
-        Assert.True(Check(fired: 3, skipped: 0, [.. Runs, Runs[0] with { Token = 2 }]).Holds);
+        Assert.True(Check(fired: 3, skipped: 0, [.. Runs, Runs[0]]).Holds);
 
     [Fact]
     public void A_run_without_an_occurrence_is_reported() =>
-        Assert.False(Check(fired: 3, skipped: 0, [.. Runs, new OccurrenceRun("other", 9, Schedule.Name, 5)]).Holds);
+        Assert.False(Check(fired: 3, skipped: 0, [.. Runs, new OccurrenceRun("other", Schedule.Name, 5)]).Holds);
 
     private static SchedulesCheckResult Check(long fired, long skipped, OccurrenceRun[] runs)
     {

@@ -1,4 +1,4 @@
-namespace Sched.JepsenStyle.History;
+namespace Sched.JepsenStyle;
 
 /// <summary>Starts requests at their planned times, without waiting for responses.</summary>
 internal static class OpenLoop

@@ -1,4 +1,4 @@
-namespace Sched.JepsenStyle.History;
+namespace Sched.JepsenStyle;
 
 /// <summary>Percentiles of measured times.</summary>
 internal static class Percentile
