@@ -68,6 +68,7 @@ public sealed partial class JobEngine : IDisposable
         SaveHandler = new SaveHandler(
             entry, runs, queues, ready, batches, waits, savedStates, families, precedence, _admission, transitions,
             lookup);
+        AttemptAnnotator = new AttemptAnnotator(reads, runs, history);
         ChildrenHandler =
             new ChildrenHandler(runs, queues, savedStates, families, claims, _admission, transitions, lookup);
         ChildStepHandler = new ChildStepHandler(entry, families, JobMutationHandler);
@@ -164,6 +165,8 @@ public sealed partial class JobEngine : IDisposable
     internal GrantHandler GrantHandler { get; }
     internal AckHandler AckHandler { get; }
     internal SaveHandler SaveHandler { get; }
+    internal AttemptAnnotator AttemptAnnotator { get; }
+
     internal ChildrenHandler ChildrenHandler { get; }
     internal ChildStepHandler ChildStepHandler { get; }
     internal LeaseExpiryHandler LeaseExpiryHandler { get; }

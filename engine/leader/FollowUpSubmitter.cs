@@ -135,13 +135,16 @@ internal sealed partial class FollowUpSubmitter(
             : BuildParentHeaders(in job, in outcome, parentQueue, epochUnixMs);
         AddBatchHeaders(batch, metadata);
 
-        // The follow-up inherits the predecessor's queue, fairness key and headers unless it sets its own. For a
-        // batch's follow-up, the predecessor is the batch's first job.
+        // The follow-up inherits the predecessor's queue, fairness key, headers and labels unless it sets its own. For
+        // a batch's follow-up, the predecessor is the batch's first job.
         var template = FollowUpTemplate.Read(pending.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead);
         var body = JobBody.Read(template.Job.Body);
         var queue = template.Queue.Length > 0 ? template.Queue : parentQueue;
         var fairnessKey = template.Job.Key.IsEmpty ? parent.Key : template.Job.Key;
-        var headers = MergeHeaders(JobBody.Read(parent.Body).Headers, body.Headers, metadata);
+        var parentBody = JobBody.Read(parent.Body);
+        var headers = MergeHeaders(parentBody.Headers, body.Headers, metadata);
+        var labels = body.Labels.Concat(parentBody.ListInheritedLabels(body.Labels));
+        body = body with { Labels = [.. labels.OrderBy(static label => label.Key, StringComparer.Ordinal)] };
         var bytes = new ArrayBufferWriter<byte>();
 
         // The result is copied, so that the follow-up needs neither a role to read its predecessor nor the

@@ -50,8 +50,10 @@ internal static class ResumeErrors
 
     public static ApiError ChildrenChanged(string group) => new(
         StatusCode.FailedPrecondition, ErrorReason.ChildrenChanged,
-        $"An earlier attempt has submitted other children under the name '{group}'. Derive the children only from the "
-            + "job's payload and the values of its steps. Then start the job over: schedctl job requeue --start-over",
+        $"An earlier attempt has submitted the group '{group}' with other items, or in another order. Deploy a build "
+            + "that passes the same items, such as the previous build: the job then continues, and no child runs "
+            + "again. If the list came from a query, let the build pass this job's existing children, which "
+            + "'schedctl job list --parent' shows, or cancel the job and submit its remaining work as a new job.",
         ("group", group));
 
     /// <param name="group">The group's name.</param>

@@ -45,6 +45,9 @@ internal abstract class StreamingWorkerService
     public abstract Task<ListChildOutcomesResponse> ListChildOutcomes(
         ListChildOutcomesRequest request, ServerCallContext context);
 
+    public abstract Task<ReportCaughtInterruptionResponse> ReportCaughtInterruption(
+        ReportCaughtInterruptionRequest request, ServerCallContext context);
+
     public abstract Task<RenewSessionResponse> RenewSession(RenewSessionRequest request, ServerCallContext context);
 
     public abstract Task<SendOutputResponse> SendOutput(SendOutputRequest request, ServerCallContext context);
@@ -81,6 +84,8 @@ internal abstract class StreamingWorkerService
             binder, nameof(RunChildren), service is null ? null : service.RunChildren);
         AddUnaryMethod<ListChildOutcomesRequest, ListChildOutcomesResponse>(
             binder, nameof(ListChildOutcomes), service is null ? null : service.ListChildOutcomes);
+        AddUnaryMethod<ReportCaughtInterruptionRequest, ReportCaughtInterruptionResponse>(
+            binder, nameof(ReportCaughtInterruption), service is null ? null : service.ReportCaughtInterruption);
         AddUnaryMethod<RenewSessionRequest, RenewSessionResponse>(
             binder, nameof(RenewSession), service is null ? null : service.RenewSession);
         AddUnaryMethod<SendOutputRequest, SendOutputResponse>(

@@ -233,6 +233,9 @@ public sealed class ReferenceModel
             case DrainSession drain:
                 _sessions.Check(drain, result);
                 break;
+            case RecordCaughtInterruption report:
+                _sessions.Check(report, result);
+                break;
             case GrantLeases grant:
                 _grants.Check(grant, result, effects);
                 break;

@@ -39,7 +39,7 @@ public static class FamilyDescriber
         && (job.WaitsFor.Count > 0
             || (job is { Spec.After: not null, FailedAt: null } && !(job.DueAt?.ToDateTimeOffset() > now)));
 
-    /// <summary>What requeuing a parent that died of its children does to them; empty for any other job.</summary>
+    /// <summary>What requeuing a dead parent does to its failed children; empty for any other job.</summary>
     public static string ExplainRequeue(Job job)
     {
         if (job is not { State: JobState.Dead, Children: [.., { Uncaught: true } group] })
@@ -51,7 +51,7 @@ public static class FamilyDescriber
         var others = CountFailed(group) - dead - unknown;
         string[] sentences =
         [
-            $"This job failed because of its children in '{group.Name}'.",
+            $"This job's children in '{group.Name}' have not all succeeded.",
             dead == 0 ? "" : $"Requeuing it also requeues {Children(dead, "dead")}, and waits for the new outcomes.",
             unknown == 0 ? "" : $"A requeue skips {Children(unknown, "unknown")}, which may have run already. "
                 + "Check and requeue unknown children first, or this job fails again.",

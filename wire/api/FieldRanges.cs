@@ -287,6 +287,7 @@ public static class FieldRanges
         public static NumberRange HashLength => new(0, 32);
         public static NumberRange FirstIndex => new(0, 10_000);
         public static NumberRange JobsLength => new(0, 1_000);
+        public static NumberRange FingerprintLength => new(0, 385);
     }
 
     public static class SaveStateRequest

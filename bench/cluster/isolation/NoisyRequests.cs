@@ -224,6 +224,7 @@ internal sealed class NoisyRequests(NoisyState state)
             CreateChildrenCheck(Enumerable.Repeat(CreateLargeJob(), 40)),
         ],
         "ListChildOutcomes" => [new ListChildOutcomesRequest { Lease = state.Lease, Name = Group }],
+        "ReportCaughtInterruption" => [new ReportCaughtInterruptionRequest { Lease = $"{state.Session}.1.1" }],
         "RenewSession" => [new RenewSessionRequest { Session = state.Session }],
         "SendOutput" => [CreateOutput()],
         "ListWorkers" => [new ListWorkersRequest { PageSize = Count, JobsPerWorker = 100 }],

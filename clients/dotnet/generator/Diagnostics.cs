@@ -24,6 +24,13 @@ internal static class Diagnostics
     public static readonly DiagnosticDescriptor UnreadAttribute = New(
         "SCHED005", "An attribute has no effect", "[{0}] on '{1}' has no effect. {2}");
 
+    public static readonly DiagnosticDescriptor CaughtInterruption = New(
+        "SCHED006",
+        "A catch block runs for a healthy job",
+        "'{0}' throws OperationCanceledException when the job is suspended or its worker stops, so this block would "
+        + "run although nothing has failed. Catch a specific exception, or add 'when (error is not "
+        + "OperationCanceledException)'.");
+
     private static DiagnosticDescriptor New(string id, string title, string message) =>
         new(id, title, message, "Sched", DiagnosticSeverity.Error, isEnabledByDefault: true);
 }

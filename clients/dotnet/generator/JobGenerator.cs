@@ -37,6 +37,12 @@ public sealed class JobGenerator : IIncrementalGenerator
             own.Collect().Combine(foreign.Collect()).Combine(contexts.Collect()),
             static (output, found) => Write(output, found.Left.Left.AddRange(found.Left.Right), found.Right!));
         CheckAttributes(context);
+        context.RegisterSourceOutput(
+            context.SyntaxProvider
+                .CreateSyntaxProvider(
+                    static (node, _) => node is TryStatementSyntax { Catches.Count: > 0 }, CatchBlocks.Check)
+                .Where(static error => error is not null),
+            static (output, error) => output.ReportDiagnostic(error!));
     }
 
     private static void CheckAttributes(IncrementalGeneratorInitializationContext context)

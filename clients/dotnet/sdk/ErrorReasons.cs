@@ -346,7 +346,8 @@ public static class ErrorReasons
     public const string DependencyCycle = "DEPENDENCY_CYCLE";
 
     /// <summary>
-    /// An earlier attempt has submitted other children under this name. Metadata: <c>group</c>.
+    /// An earlier attempt has submitted this group with other items, or in another order. The job waits for another
+    /// build. Metadata: <c>group</c>.
     /// </summary>
     public const string ChildrenChanged = "CHILDREN_CHANGED";
 

@@ -147,7 +147,7 @@ internal static class CommandBounds
     public static bool IsValid(RunChildren request) =>
         request.Name.Length is > 0 and <= Limits.MaxNameChars
         && request.Count is >= 0 and <= Limits.MaxChildrenPerGroup
-        && request.Hash.Length <= RunChildren.MaxHashBytes
+        && request.Hash.Length <= RunChildren.MaxHashBytes + RunChildren.MaxFingerprintBytes
         && request.QuotaBytes is >= 0 and <= Limits.MaxPayloadBytesPerNamespace
         && request.ResumeLimits.IsValid
         && Enum.IsDefined(request.Action);

@@ -48,6 +48,9 @@ public sealed record ChildGroupView(
     /// <summary>Whether the outcomes are fixed.</summary>
     public bool IsFinished => Stage is GroupStage.Finished or GroupStage.Passed;
 
+    /// <summary>Whether the group has finished with failures, and its parent has not moved past it.</summary>
+    public bool HasOpenFailure => Stage == GroupStage.Finished && Fixed.Succeeded < Count;
+
     /// <summary>The counts that the parent sees.</summary>
     public ChildCounts Counts => IsFinished ? Fixed : Current;
 

@@ -134,15 +134,17 @@ internal sealed partial class FamilyTable(
         savedStates.OnRequeued(seq, startsOver);
     }
 
-    /// <summary>
-    /// Reopens the group whose failure a dead parent did not catch, if any, and makes the parent await it.
-    /// </summary>
+    /// <summary>The group that a requeue of a dead parent reopens; null for none.</summary>
+    public ChildGroupView? FindGroupToReopen(long seq) => entry.Rules.ReopensUnreportedGroups
+        ? Array.FindLast(ListGroups(_unpassedGroups, seq), static group => group.HasOpenFailure)
+        : Find(savedStates.Find(seq)?.UncaughtGroup ?? 0) is { Stage: GroupStage.Finished } reported ? reported : null;
+
+    /// <summary>Reopens a dead parent's failed group, if it has one, and makes the parent await it.</summary>
     /// <param name="seq">The parent.</param>
     /// <param name="dueMs">The due time of its requeue.</param>
     public bool TryReopen(long seq, long dueMs)
     {
-        if (savedStates.Find(seq) is not { } parent
-            || Find(parent.UncaughtGroup) is not { Stage: GroupStage.Finished } group)
+        if (savedStates.Find(seq) is not { } parent || FindGroupToReopen(seq) is not { } group)
         {
             return false;
         }

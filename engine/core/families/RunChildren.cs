@@ -32,12 +32,16 @@ namespace Sched.Engine;
 /// <param name="Lease">The parent's lease.</param>
 /// <param name="Name">The group's name: 1 to <see cref="Limits.MaxNameChars"/> characters.</param>
 /// <param name="Count">The group's size: 0 to <see cref="Limits.MaxChildrenPerGroup"/>.</param>
-/// <param name="Hash">Opaque to the engine; at most <see cref="MaxHashBytes"/>.</param>
+/// <param name="Hash">
+/// Opaque to the engine: a hash of at most <see cref="MaxHashBytes"/>, and from feature level 3 a fingerprint of at
+/// most <see cref="MaxFingerprintBytes"/> after it.
+/// </param>
 /// <param name="Action">What the worker asks for.</param>
 public sealed record RunChildren(
     LeaseRef Lease, string Name, int Count, ReadOnlyMemory<byte> Hash, ChildrenAction Action) : Command
 {
     public const int MaxHashBytes = 32;
+    public const int MaxFingerprintBytes = 385;
 
     /// <summary>
     /// The sum of <see cref="GetQuotaBytes"/> over all children, up to
@@ -47,7 +51,8 @@ public sealed record RunChildren(
 
     public ResumeLimits ResumeLimits { get; init; } = ResumeLimits.Default;
 
-    public override int MinFeatureLevel => FeatureLevels.Version1;
+    public override int MinFeatureLevel =>
+        Hash.Length > MaxHashBytes ? FeatureLevels.Version1Rc3 : FeatureLevels.Version1;
 
     /// <summary>
     /// The most that a child adds to the byte quota: its size class, its result and its dependencies.
@@ -73,7 +78,8 @@ public enum ChildrenAction : byte
     Resume = 2,
 
     /// <summary>
-    /// Reports that the handler has not caught the failure of a finished group, so that a requeue reopens it.
+    /// Reports that the handler has not caught the failure of a finished group, so that a requeue reopens it. From
+    /// feature level 3, a requeue needs no report.
     /// </summary>
     ReportUncaught = 3,
 

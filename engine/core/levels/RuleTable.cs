@@ -112,6 +112,9 @@ public static class RuleTable
         /// <summary>A job with saved state or children is protected like a leased job.</summary>
         public bool ProtectsBegunJobs => rules >= Rules.Rc3;
 
+        /// <summary>A requeue reopens a failed group that the parent has not moved past, without a report.</summary>
+        public bool ReopensUnreportedGroups => rules >= Rules.Rc3;
+
         /// <summary>A job inherits each retry setting that it omits, and not only a whole retry policy.</summary>
         public bool InheritsRetriesByField => rules >= Rules.Rc3;
 

@@ -22,6 +22,9 @@ public sealed class FamilyQueries
     /// <summary>Finds a group in any stage.</summary>
     public ChildGroupView? FindGroup(long number) => _families.Find(number);
 
+    /// <inheritdoc cref="FamilyTable.FindGroupToReopen"/>
+    public ChildGroupView? FindGroupToReopen(long parentSeq) => _families.FindGroupToReopen(parentSeq);
+
     /// <summary>The group of a child; null for other jobs, and once the child is an independent job.</summary>
     public ChildGroupView? FindGroupOfChild(long seq) => _families.FindGroupOf(seq);
 

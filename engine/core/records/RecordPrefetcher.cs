@@ -105,6 +105,12 @@ internal sealed class RecordPrefetcher(
         }
     }
 
+    public void RequestRecords(RecordCaughtInterruption report)
+    {
+        RequestOutcome(report.Lease.Seq);
+        reads.RequestAttempt(report.Lease.Token);
+    }
+
     public void RequestRecords(SubmitJobs submit)
     {
         foreach (ref readonly var job in submit.Jobs.AsSpan())

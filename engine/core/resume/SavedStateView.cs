@@ -51,7 +51,7 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
     /// <summary>The number of the group that the run is waiting for; 0 for none.</summary>
     public long AwaitedGroup { get; init; }
 
-    /// <summary>The number of the group that a requeue reopens, unless the run has moved past it; 0 for none.</summary>
+    /// <summary>The last group of <see cref="ChildrenAction.ReportUncaught"/>; 0 for none.</summary>
     public long UncaughtGroup { get; init; }
 
     /// <summary>How often the run has started over. The IDs of its children depend on it.</summary>

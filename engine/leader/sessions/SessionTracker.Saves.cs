@@ -13,6 +13,9 @@ internal sealed partial class SessionTracker
     public Task<Result> RunChildrenAsync(SessionId id, RunChildren request) => ProposeForLeaseAsync(
         id, request.Lease, lease => request with { Lease = lease }, static code => code == ResultCode.Suspended);
 
+    public Task<Result> RecordCaughtInterruptionAsync(SessionId id, RecordCaughtInterruption report) =>
+        ProposeForLeaseAsync(id, report.Lease, lease => report with { Lease = lease }, static _ => false);
+
     private async Task<Result> ProposeForLeaseAsync(
         SessionId id, LeaseRef lease, Func<LeaseRef, Command> createCommand, Predicate<ResultCode> endsLease)
     {

@@ -81,6 +81,14 @@ public sealed class WorkerSessions
         return await _sessionTracker.RunChildrenAsync(session, request);
     }
 
+    /// <summary>Writes a warning into the record of a lease that has ended. Sets the lease's session number.</summary>
+    /// <exception cref="FeatureNotEnabledException">The cluster's feature level is too low.</exception>
+    public async Task<Result> RecordCaughtInterruptionAsync(SessionId session, RecordCaughtInterruption report)
+    {
+        await _whenServing();
+        return await _sessionTracker.RecordCaughtInterruptionAsync(session, report);
+    }
+
     /// <summary>
     /// Handles a polling worker's heartbeat. Returns whether the handler should stop, or null if the lease is lost.
     /// </summary>

@@ -20,6 +20,12 @@ internal static class ChildRequests
         | (request.Hash.Length > RunChildren.MaxHashBytes
             ? ApiErrors.InvalidField("hash", $"{request.Hash.Length} bytes; the limit is {RunChildren.MaxHashBytes}.")
             : null)
+        | (GroupComparer.IsWellFormed(request)
+            ? null
+            : ApiErrors.InvalidField(
+                "fingerprint",
+                $"it has {request.Fingerprint.Length} bytes. Send a version byte and up to 32 columns of 12 bytes, "
+                    + $"with a 'hash' of {RunChildren.MaxHashBytes} bytes."))
         | (request.QuotaBytes is < 0 or > Limits.MaxPayloadBytesPerNamespace ? ChildErrors.WrongQuotaBytes() : null)
         | (request.Uncaught && (request.ValidateOnly || request.Jobs.Count > 0)
             ? ApiErrors.InvalidField("uncaught", "send it without jobs and validate_only.")
@@ -58,9 +64,9 @@ internal static class ChildRequests
         var (key, inherited) = (Encoding.UTF8.GetString(parent.Key.Span), new List<WireSpec>());
 
         // The cluster's own headers describe the parent's predecessor or batch.
+        var body = JobBody.Read(parent.Body);
         var headers = Array.FindAll(
-            JobBody.Read(parent.Body).Headers,
-            static header => !header.Key.StartsWith("sched-", StringComparison.OrdinalIgnoreCase));
+            body.Headers, static header => !header.Key.StartsWith("sched-", StringComparison.OrdinalIgnoreCase));
         foreach (var own in children)
         {
             var child = new WireSpec(own)
@@ -70,6 +76,11 @@ internal static class ChildRequests
                 Priority = own.HasPriority ? own.Priority : parent.Priority,
             };
             Array.ForEach(headers, header => child.Headers.TryAdd(header.Key, header.Value));
+            foreach (var (name, value) in body.ListInheritedLabels(own.Labels))
+            {
+                child.Labels.Add(name, value);
+            }
+
             inherited.Add(child);
         }
 

@@ -79,8 +79,8 @@ internal sealed class ChildSubmitter(
         var body = JobBody.Read(record.Spec.Body);
         long[] ancestors = [.. body.Lineage?.Ancestors ?? [], JobLineage.HashId(id)];
         node.ExpansionLimiter.Reserve(
-            expansion, parent.Namespace, fields.Length, body.Headers.Length,
-            body.Headers.Sum(static header => header.Key.Length + header.Value.Length));
+            expansion, parent.Namespace, fields.Length, body.Headers.Length + body.Labels.Length,
+            body.Headers.Concat(body.Labels).Sum(static pair => pair.Key.Length + pair.Value.Length));
         var jobs = ChildRequests.Inherit(request.Jobs.Skip(SkippedCount), record.Spec, parent.Queue);
         Children = new Submission(node, parent.Namespace, caller, epoch, node.FeatureLevel, jobs)
         {

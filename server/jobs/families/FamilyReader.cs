@@ -89,8 +89,7 @@ internal sealed class FamilyReader(Replica node)
             Name = group.Name,
             Count = group.Count,
             Finished = group.IsFinished,
-            Uncaught = group.Stage == GroupStage.Finished
-                && engine.SavedStates.Find(group.ParentSeq)?.UncaughtGroup == number,
+            Uncaught = engine.Families.FindGroupToReopen(group.ParentSeq)?.Number == number,
             States = { ToStateCounts(counts, live) },
         };
         return (

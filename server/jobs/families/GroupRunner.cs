@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Engine;
 using Sched.Server.Auth;
 using Sched.Server.Membership;
@@ -20,6 +21,9 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
     // Empty if the lease has ended.
     private string _namespace = "";
 
+    // The engine compares it exactly, which rejects a group that another request has created in the meantime.
+    private ReadOnlyMemory<byte> _hash = GroupComparer.ToStoredHash(request, node.FeatureLevel);
+
     public async Task<RunChildrenResponse> RunAsync(CancellationToken token)
     {
         if (node.Host.Read(engine => LeasedParent.Find(engine, lease)) is not { } parent)
@@ -31,9 +35,31 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
         _namespace = parent.Namespace;
         ThrowIf(MethodPermissions.Authorize(MethodPermissions.SubmitJobAccess, caller.Principal, parent.Namespace));
         var group = FindGroup();
-        ThrowIf(group is null || (group.Count == request.Count && group.Hash.Span.SequenceEqual(request.Hash.Span))
-            ? null
-            : ResumeErrors.ChildrenChanged(request.Name));
+        if (group is not null && !GroupComparer.HasSameItems(group, request))
+        {
+            return await WaitForAnotherBuildAsync(group);
+        }
+
+        _hash = group?.Hash ?? _hash;
+        var response = await ContinueAsync(parent, group, token);
+        response.PayloadsChanged = group is not null && !GroupComparer.HasSamePayloads(group, request);
+        return response;
+    }
+
+    // The worker sees a suspension, so that no client, of any version, fails the job or runs its error handling.
+    private async Task<RunChildrenResponse> WaitForAnotherBuildAsync(ChildGroupView group)
+    {
+        var error = Encoding.UTF8.GetBytes($"CHILDREN_CHANGED: {ResumeErrors.ChildrenChanged(request.Name).Message}");
+        Engine.AckItem[] ack = [new(lease.JobSeq, lease.Token, AckType.UnsupportedType, error)];
+        var codes = await caller.Seat.WaitWithoutSeatAsync(node.Runtime.Workers.AckLeasesAsync(lease.Session, ack));
+        ThrowIf(codes[0] == ResultCode.Done ? null : ResumeErrors.LeaseLost(lease.Token));
+        node.ReleasedJobs.RecordAcks(ack);
+        return ToResponse(ChildrenState.ChildrenSuspended, group.CreatedCount);
+    }
+
+    private async Task<RunChildrenResponse> ContinueAsync(
+        LeasedParent parent, ChildGroupView? group, CancellationToken token)
+    {
         var created = group?.CreatedCount ?? 0;
         var hasNewChildren = request.Jobs.Count > 0 && request.FirstIndex + request.Jobs.Count > created;
         using var expansion = new MemoryReservation();
@@ -45,7 +71,7 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
                 QuotaBytes = await new ChildSubmitter(node, caller, parent, request, request.FirstIndex, expansion)
                     .ValidateAsync(token),
             },
-            { Uncaught: true } => await ProposeAsync(ChildrenAction.ReportUncaught),
+            _ when request.Uncaught || NeedsReport(group) => await ProposeAsync(ChildrenAction.ReportUncaught),
             _ when group is { IsFinished: true } => ToResponse(ChildrenState.ChildrenFinished, created),
             _ when hasNewChildren => await SubmitAsync(parent, group, expansion, token),
             _ when created == request.Count => await SuspendAsync(token),
@@ -55,6 +81,10 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
 
     private static RunChildrenResponse ToResponse(ChildrenState state, int nextIndex) =>
         new() { State = state, NextIndex = nextIndex };
+
+    // Below feature level 3, a requeue reopens only a reported group. Workers that send fingerprints report none.
+    private bool NeedsReport(ChildGroupView? group) => group is { HasOpenFailure: true } && !request.Fingerprint.IsEmpty
+        && node.Host.Read(engine => engine.Families.FindGroupToReopen(lease.JobSeq)) is null;
 
     // The session of an ended lease may be closed, and then proves nothing about the caller.
     private bool MayRepeatSuspension(JobEngine engine) => !request.ValidateOnly
@@ -105,7 +135,7 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
     private async Task<RunChildrenResponse> ProposeAsync(ChildrenAction action, long quotaBytes = 0)
     {
         var leaseRef = new LeaseRef(0, lease.JobSeq, lease.Token);
-        var command = new RunChildren(leaseRef, request.Name, request.Count, request.Hash.Memory, action)
+        var command = new RunChildren(leaseRef, request.Name, request.Count, _hash, action)
         {
             QuotaBytes = quotaBytes,
             ResumeLimits = node.ResumeLimiter.Limits,

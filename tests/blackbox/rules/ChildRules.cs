@@ -102,6 +102,7 @@ internal static class ChildRules
     // A parent that has finished a later stage has moved past the group.
     private static bool MayHaveReopened(JobHistory parent, int stage, HandlerRun earlier, HandlerRun later) =>
         parent.Requeues.Any(change => change.Start < later.Start) && parent.CallsOf(stage).Any(failure =>
-            failure.Stage.HasFailedChild && earlier.Token <= failure.Run.Token && failure.Run.Token < later.Token
-            && !parent.CallsOf(stage + 1).Any(next => next.Stage.IsFinished && next.Run.Token < failure.Run.Token));
+            (failure.Stage.HasFailedChild || failure.Stage.Values?.Contains(0) == true)
+            && earlier.Token <= failure.Run.Token && failure.Run.Token < later.Token
+            && !parent.CallsOf(stage + 1).Any(next => next.Stage.IsFinished && next.Run.Token <= failure.Run.Token));
 }

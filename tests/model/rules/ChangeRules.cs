@@ -249,7 +249,9 @@ internal sealed class ChangeRules(ModelState state)
         run.MayHaveStarted = true;
         run.LeasedMs = 0;
         run.Holder = 0;
-        if (run.Saved?.UncaughtGroup is { Stage: GroupStage.Finished } group)
+        var failed = state.FeatureLevel < 3 ? run.Saved?.UncaughtGroup : run.Saved?.Groups.FindLast(static each =>
+            each.Stage == GroupStage.Finished && each.Outcomes.Any(static child => child.State != RunState.Succeeded));
+        if (failed is { Stage: GroupStage.Finished } group)
         {
             Reopen(group, dueMs);
         }

@@ -67,7 +67,7 @@ internal sealed class ChildrenRules(
     {
         Name.Length: >= 1 and <= 128,
         Count: >= 0 and <= 10_000,
-        Hash.Length: <= 32,
+        Hash.Length: <= 417,
         QuotaBytes: >= 0 and <= 1L << 46,
     };
 

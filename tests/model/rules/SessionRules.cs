@@ -48,6 +48,19 @@ internal sealed class SessionRules(ModelState state)
     public void Check(DrainSession drain, Result result) =>
         Expect.Code(result, state.Sessions.ContainsKey(drain.Session) ? ResultCode.Done : ResultCode.SessionExpired);
 
+    public void Check(RecordCaughtInterruption report, Result result)
+    {
+        var run = state.Runs.GetValueOrDefault(report.Lease.Seq);
+        var index = run is null || !state.Exists(run) ? -1 : run.History.FindIndex(attempt =>
+            (attempt.Token, attempt.Session) == (report.Lease.Token, report.Lease.Session)
+            && attempt.Outcome is AttemptOutcome.Suspended or AttemptOutcome.Released or AttemptOutcome.Unsupported);
+        Expect.Code(result, index < 0 ? ResultCode.LeaseLost : ResultCode.Done);
+        if (index >= 0)
+        {
+            state.ChangedAttempts.Add(run!.History[index] = run.History[index] with { ErrorMessage = report.Error });
+        }
+    }
+
     public void Check(ExpireSession expire, Result result, EffectsReader effects, in EngineFacts facts)
     {
         if (!state.Sessions.TryGetValue(expire.Session, out var session))

@@ -27,7 +27,7 @@ public sealed class WorkloadCoverageTests
             [
                 "CreateToken", "CreateLogin", "Logout", "RevokeTokens", "PutDashboardSettings", "SilenceAlert",
                 "ClearAlert", "PutNotificationChannel", "DeleteNotificationChannel", "TestNotificationChannel",
-                "PutSmtpServer",
+                "PutSmtpServer", "ReportCaughtInterruption",
             ]),
         ("A stopped operation promises nothing, and the workload's operations finish in one step.",
             ["StopBulkOperation"]),

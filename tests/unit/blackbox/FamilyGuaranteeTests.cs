@@ -89,7 +89,8 @@ public sealed class FamilyGuaranteeTests
     [Theory]
     [InlineData(false, true, false)]
     [InlineData(true, true, true)]
-    [InlineData(false, false, true)]
+    [InlineData(false, false, false)]
+    [InlineData(true, false, true)]
     public void Outcomes_change_only_if_a_requeue_reopens_a_group_that_the_parent_has_not_moved_past(
         bool hasMovedPast, bool isUncaught, bool isViolation)
     {

@@ -32,6 +32,12 @@ internal static class LeaseLayouts
         {
             Session = fields.SerializeFixed(drain.Session),
         }),
+        CommandLayout.FromFields(
+            62, new RecordCaughtInterruption(WaitLayouts.BlankLease, default), static (ref fields, each) => each with
+            {
+                Lease = WaitLayouts.SerializeLease(ref fields, each.Lease),
+                Error = fields.Serialize(each.Error),
+            }),
     ];
 
     private static SaveState SerializeSave(ref LayoutFields fields, SaveState save) => save with

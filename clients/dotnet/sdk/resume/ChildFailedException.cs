@@ -16,18 +16,17 @@ public sealed class ChildFailedException : Exception
 
     private ChildFailedException(ChildGroupCall call, List<ChildOutcome> failures)
         : base($"{failures.Count} of the {call.Count} children in group '{call.Name}' did not succeed:"
-            + string.Concat(failures.Take(MaxNamedFailures).Select(Describe))) => (Call, Failures) = (call, failures);
+            + string.Concat(failures.Take(MaxNamedFailures).Select(Describe))) =>
+        (Group, Count, Failures) = (call.Name, call.Count, failures);
 
     /// <summary>The group's name.</summary>
-    public string Group => Call.Name;
+    public string Group { get; }
 
     /// <summary>The number of children in the group, including those that have succeeded.</summary>
-    public int Count => Call.Count;
+    public int Count { get; }
 
     /// <summary>All children that have not succeeded, in their order.</summary>
     public IReadOnlyList<ChildOutcome> Failures { get; }
-
-    internal ChildGroupCall Call { get; }
 
     /// <summary>Searches an exception and its inner exceptions. Returns null if no child's failure caused it.</summary>
     /// <param name="exception">The exception that a handler has thrown.</param>

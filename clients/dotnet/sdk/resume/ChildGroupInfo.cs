@@ -20,7 +20,7 @@ public sealed class ChildGroupInfo
     /// <summary>True if no child is live, and the outcomes are fixed.</summary>
     public bool IsFinished => _group.Finished;
 
-    /// <summary>True if the parent has failed because of this group, so that a requeue reopens the group.</summary>
+    /// <summary>True if children have failed, and a requeue of the dead parent would run them again.</summary>
     public bool IsUncaught => _group.Uncaught;
 
     /// <summary>The first ten children that have finished without success.</summary>

@@ -10,8 +10,9 @@ public sealed partial class JobContext
     /// </summary>
     /// <param name="name">Identifies the group among the job's steps and groups, 1 to 128 characters.</param>
     /// <param name="children">
-    /// 0 to 10,000 jobs without an ID or a batch. Every attempt must pass the same types and payloads in the same
-    /// order. Unless it sets its own, a child inherits this job's queue, fairness key, priority and headers.
+    /// 0 to 10,000 jobs without an ID or a batch. Every attempt must pass the same items in the same order, or the job
+    /// waits for another build. Unless it sets its own, a child inherits this job's queue, fairness key, priority,
+    /// headers and labels.
     /// </param>
     /// <param name="cancellationToken">Prevents further requests. The handler's token need not be passed.</param>
     /// <exception cref="JobSuspendedException">The job was suspended. The handler's result is ignored.</exception>
@@ -22,8 +23,8 @@ public sealed partial class JobContext
     /// </exception>
     /// <exception cref="SchedException">
     /// The cluster rejected the group or a child. If a retry cannot help, as with
-    /// <see cref="ErrorReasons.ChildrenChanged"/>, <see cref="ErrorReasons.FamilyTooLarge"/>,
-    /// <see cref="ErrorReasons.DependencyCycle"/> or an invalid child, the job fails permanently.
+    /// <see cref="ErrorReasons.FamilyTooLarge"/>, <see cref="ErrorReasons.DependencyCycle"/> or an invalid child, the
+    /// job fails permanently.
     /// </exception>
     public async Task RunChildrenAsync(
         string name, IEnumerable<JobRequest> children, CancellationToken cancellationToken = default) =>

@@ -34,7 +34,7 @@ public sealed partial class JobContext
     {
         var message = $"This build cannot read {subject}. Deploy a build that can, or {StartOverHint}. {cause?.Message}"
             .TrimEnd();
-        return EndWith(new InvalidOperationException(message, cause), JobResult.Unsupported(message));
+        return EndWith(new JobSuspendedException(message, cause), JobResult.Unsupported(message));
     }
 
     /// <summary>Deserializes a stored value, or ends the attempt with <see cref="Unreadable"/>.</summary>
@@ -78,6 +78,18 @@ public sealed partial class JobContext
         }
     }
 
+    /// <summary>Whether a call has thrown to interrupt the handler, which has then ended in another way.</summary>
+    /// <param name="error">What the handler has thrown; null if it has returned.</param>
+    internal bool HasCaughtInterruption(Exception? error) =>
+        End?.Error is OperationCanceledException && !IsInterruption(error);
+
+    /// <summary>Records a caught suspension or stop in the job's history, if the cluster can. Never throws.</summary>
+    internal Task ReportCaughtInterruptionAsync() =>
+        Lease is { Holder.Worker: { } worker }
+        && (IsSuspended || (StopReason == StopReason.WorkerStopping && End?.Result is null))
+            ? worker.ReportCaughtInterruptionAsync(LeaseHandle)
+            : Task.CompletedTask;
+
     /// <summary>Throws if the handler's result must not be acked.</summary>
     internal Task CheckResultAsync(JobResult result)
     {
@@ -86,6 +98,9 @@ public sealed partial class JobContext
             ? Task.CompletedTask
             : _steps.Sequence.ThrowIfRunningAsync();
     }
+
+    private static bool IsInterruption(Exception? error) => error is OperationCanceledException
+        || (error is AggregateException all && all.InnerExceptions.Any(IsInterruption));
 
     // The token is cancelled by another task. Waiting for it lets the handler's catch blocks rely on it.
     private async Task<OperationCanceledException> WhenStoppedAsync()

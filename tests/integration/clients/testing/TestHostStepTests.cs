@@ -236,16 +236,27 @@ public sealed class TestHostStepTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_parent_whose_children_change_fails_permanently()
+    public async Task A_parent_whose_children_change_waits_for_another_build()
     {
         var starts = 0;
 
         var parent = await RunAsync(async (job, stop) =>
-            (await job.RunChildrenAsync<OcrPage, string>("ocr", [new("p", ++starts)], stop))[0]);
+            (await job.RunChildrenAsync<OcrPage, string>("ocr", [new("p", ++starts), new("p", 9)], stop))[0]);
 
-        Assert.Equal((JobState.Dead, true), (parent.State, parent.HasFailedPermanently));
-        MessageAssert.Has(parent.Error, ErrorReasons.ChildrenChanged, "'ocr'");
-        Assert.Equal(["p1"], _notes.Take());
+        Assert.Equal((JobState.Scheduled, AttemptOutcome.Unsupported), (parent.State, parent.History[0].Outcome));
+        MessageAssert.Has(parent.History[0].Error, ErrorReasons.ChildrenChanged, "'ocr'");
+        Assert.Equal(["p1", "p9"], _notes.Take().Order());
+    }
+
+    [Fact]
+    public async Task A_parent_whose_children_change_only_in_a_constant_continues()
+    {
+        var starts = 0;
+
+        var parent = await RunAsync(async (job, stop) => (await job.RunChildrenAsync<OcrPage, string>(
+            "ocr", [new($"{++starts}", 1), new($"{starts}", 2)], stop))[1]);
+
+        Assert.Equal("12", await Jobs.GetResultAsync<string>(parent.Id, Cancelled));
     }
 
     [Fact]

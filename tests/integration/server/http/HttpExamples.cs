@@ -34,6 +34,7 @@ internal static class HttpExamples
             {"lease": "5f1b3c7e000040008000000000000001.1.2", "name": "pages", "count": 0, "hash_base64": "AQI="}
             """),
         ("ListChildOutcomes", """{"lease": "5f1b3c7e000040008000000000000001.1.2", "name": "pages"}"""),
+        ("ReportCaughtInterruption", """{"lease": "5f1b3c7e000040008000000000000001.1.2"}"""),
         ("AckLease", """{"lease": "5f1b3c7e000040008000000000000001.1.2", "success": {"pages": 3}}"""),
         ("AckLeases", """{"acks": [{"lease": "5f1b3c7e000040008000000000000001.1.2", "success": {"pages": 3}}]}"""),
         ("SendOutput", """

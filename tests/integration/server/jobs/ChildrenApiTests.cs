@@ -55,8 +55,13 @@ public sealed class ChildrenApiTests
         Assert.Equal(Finished, await node.RunAsync(lease, Group("g")));
 
         Assert.Empty(await node.ListOutcomesAsync(lease, "g"));
-        Assert.Equal("CHILDREN_CHANGED", (await node.RejectAsync(lease, Group("g", Children(1)))).Reason);
         Assert.Equal("INVALID_FIELD", await node.App.ReasonAsync($"GET /v1/leases/{lease}/children?name=other"));
+        Assert.Equal(Suspended, await node.RunAsync(lease, Group("g", Children(1))));
+        await node.App.MustAsync($"POST /v1/leases/{lease}/caught-interruption", "{}");
+        var parent = await node.GetAsync("p");
+        Assert.Equal((JobState.Scheduled, 0, false), (parent.State, parent.Attempts, parent.HasChildren));
+        Assert.Contains("CHILDREN_CHANGED", parent.WaitReason, StringComparison.Ordinal);
+        Assert.Contains("went on", parent.History[0].Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -118,6 +123,52 @@ public sealed class ChildrenApiTests
                 string.Join(' ', spec.Headers.Select(static header => $"{header.Key}={header.Value}")))));
         Assert.Equal(new ChildOrigin { Parent = "p", Group = "g", Index = 1 }, children[1].ChildOf);
         Assert.Null((await node.GetAsync((await node.GetAsync(children[1].Spec.Id)).FollowedBy)).ChildOf);
+    }
+
+    [Fact]
+    public async Task Children_and_follow_ups_inherit_the_labels_that_fit_beside_their_own()
+    {
+        await using var node = await StartAsync();
+        var lease = await node.StartJobAsync("p", "'labels': {'a': '1', 'b': '1'},");
+        var many = string.Join(", ", Enumerable.Range(0, 31).Select(static i => $"'own{i}': 'x'"));
+        const string First = "{'type': 't', 'queue': 'c', 'labels': {'b': '2'}, "
+            + "'on_success': {'type': 'next', 'labels': {'c': '3'}}}";
+
+        await node.RunAsync(lease, Group("g", First, $"{{'type': 't', 'labels': {{{many}}}}}"));
+        await node.WorkAsync("c", Success);
+
+        var children = await node.ListFamilyAsync("p");
+        var followUp = await node.GetAsync((await node.GetAsync(children[0].Spec.Id)).FollowedBy);
+        Assert.Equal(["a=1", "b=2"], children[0].Spec.Labels.Select(static each => $"{each.Key}={each.Value}"));
+        Assert.Equal(["a=1", "b=2", "c=3"], followUp.Spec.Labels.Select(static each => $"{each.Key}={each.Value}"));
+        Assert.Equal((32, "1"), (children[1].Spec.Labels.Count, children[1].Spec.Labels["a"]));
+    }
+
+    [Theory]
+    [InlineData(true, AttemptOutcome.Suspended)]
+    [InlineData(false, AttemptOutcome.Released)]
+    public async Task A_caught_interruption_is_recorded_in_its_attempt(bool suspends, AttemptOutcome outcome)
+    {
+        await using var node = await StartAsync();
+        var lease = await node.StartJobAsync("p");
+        await (suspends ? node.RunAsync(lease, Group("g", Children(1))) : Task.CompletedTask);
+
+        await node.App.MustAsync($"POST /v1/leases/{lease}/caught-interruption", "{}");
+
+        var attempt = Assert.Single((await node.GetAsync("p")).History);
+        Assert.Equal(outcome, attempt.Outcome);
+        Assert.Contains("went on", attempt.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_failed_attempt_keeps_its_error_if_it_is_reported_as_interrupted()
+    {
+        await using var node = await StartAsync();
+        var lease = await node.StartJobAsync("p");
+        await node.AckAsync(lease, "{'retry': 'no'}");
+
+        Assert.Equal("LEASE_LOST", await node.App.ReasonAsync($"POST /v1/leases/{lease}/caught-interruption", "{}"));
+        Assert.Equal("no", Assert.Single((await node.GetAsync("p")).History).Error);
     }
 
     [Theory]

@@ -247,6 +247,26 @@ public sealed class GeneratorTests
             """, Image(shop));
     }
 
+    [Theory]
+    [InlineData("job.StepAsync(\"s\", () => 1)", "catch { }", true)]
+    [InlineData("job.SaveCursorAsync(1)", "catch (Exception error) { throw new Exception(null, error); }", true)]
+    [InlineData("job.RunChildrenAsync(\"g\", new[] { new OrderPaid(1) })", "catch (Exception) { }", true)]
+    [InlineData("job.StepAsync(\"s\", () => 1)", "catch { if (job.Attempt < 3) { throw; } }", true)]
+    [InlineData("job.StepAsync(\"s\", () => 1)", "catch { Console.WriteLine(); throw; }", false)]
+    [InlineData("job.StepAsync(\"s\", () => 1)", "catch (ChildFailedException) { }", false)]
+    [InlineData("job.SaveCursorAsync(1)", "catch (Exception e) when (e is not OperationCanceledException) { }", false)]
+    [InlineData("job.SaveCursorAsync(1)", "catch (OperationCanceledException) { throw; } catch { }", false)]
+    [InlineData("job.SaveCursorAsync(1)", "catch (Exception e) { if (e is OperationCanceledException) throw; }", false)]
+    [InlineData("Task.Delay(job.Attempt)", "catch { }", false)]
+    public void A_catch_all_around_an_interrupting_call_must_rethrow(string call, string blocks, bool isError)
+    {
+        var code = $$"""class Work { async Task Run(JobContext job) { try { await {{call}}; } {{blocks}} } }""";
+
+        Generate(NewCompilation("Shop", Messages + code), out var faults);
+
+        Assert.Equal(isError ? ["SCHED006"] : [], faults.Select(static fault => fault.Id));
+    }
+
     [Fact]
     public void The_generator_has_the_same_time_zones_as_the_cluster()
     {

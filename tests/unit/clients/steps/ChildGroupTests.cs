@@ -123,7 +123,6 @@ public sealed class ChildGroupTests
     }
 
     [Theory]
-    [InlineData(ErrorReasons.ChildrenChanged, true)]
     [InlineData(ErrorReasons.FamilyTooLarge, true)]
     [InlineData(ErrorReasons.DependencyCycle, true)]
     [InlineData(ErrorReasons.InvalidField, true)]
@@ -146,6 +145,21 @@ public sealed class ChildGroupTests
         Assert.Equal(
             isPermanent ? (AttemptEnding.Fail, 1) : (AttemptEnding.Retry, 2), (ending, attempt.Requests.Count));
         MessageAssert.Mentions(attempt.Error, isPermanent ? $"{reason}|17|'g'" : reason);
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void A_suspension_is_reported_only_if_the_handler_has_caught_it(bool catches, int warningCount)
+    {
+        var attempt = new FakeAttempt { Respond = _group.Respond };
+
+        attempt.Run((job, token) => job.RunChildrenAsync("g", Numbered(1), token) is var call && catches
+            ? Swallow(call)
+            : call);
+
+        Assert.Equal(catches, attempt.HasReportedCaughtInterruption);
+        Assert.Equal(warningCount, attempt.Log.Events.Count(static each => each.Name == "InterruptionCaught"));
     }
 
     [Fact]
@@ -246,7 +260,7 @@ public sealed class ChildGroupTests
     [InlineData("direct")]
     [InlineData("inner")]
     [InlineData("aggregate")]
-    public void An_uncaught_failure_is_reported_before_the_parent_fails_permanently(string wrapping)
+    public void An_uncaught_failure_fails_the_parent_permanently(string wrapping)
     {
         var attempt = WithFailures();
 
@@ -262,24 +276,8 @@ public sealed class ChildGroupTests
             };
         });
 
-        var (first, report) = (PagesOf(attempt)[0], PagesOf(attempt)[^1]);
-        Assert.Equal((AttemptEnding.Fail, false), (ending, first.Uncaught));
-        Assert.Equal(new V1.RunChildrenRequest(first) { Uncaught = true }, report);
+        Assert.Equal(AttemptEnding.Fail, ending);
         MessageAssert.Mentions(attempt.Error, "2|3|'g'|'dead'|Failed|Disk full.|'gone'|Cancelled");
-    }
-
-    [Fact]
-    public void A_parent_that_cannot_report_its_uncaught_failure_does_not_fail()
-    {
-        var attempt = WithFailures();
-        var respond = attempt.Respond;
-        attempt.Respond = request => request is V1.RunChildrenRequest { Uncaught: true }
-            ? throw FakeCluster.Error(StatusCode.FailedPrecondition, ErrorReasons.LeaseLost)
-            : respond(request);
-
-        var ending = attempt.Run(static (job, token) => job.RunChildrenAsync("g", Numbered(3), token));
-
-        Assert.Contains(ending, new[] { AttemptEnding.Release, AttemptEnding.Silence });
     }
 
     [Theory]
@@ -299,7 +297,6 @@ public sealed class ChildGroupTests
         Assert.Equal(succeeds ? AttemptEnding.Success : AttemptEnding.Fail, ending);
         Assert.Equal(("g", 3), (error!.Group, error.Count));
         Assert.Equal([(0, "dead"), (2, "gone")], error.Failures.Select(static child => (child.Index, child.Id)));
-        Assert.DoesNotContain(PagesOf(attempt), static page => page.Uncaught);
     }
 
     [Fact]

@@ -31,6 +31,8 @@ internal sealed class FakeAttempt(string savedState = "")
 
     public List<object> Requests { get; } = [];
 
+    public bool HasReportedCaughtInterruption { get; private set; }
+
     public LineLog Log { get; } = new();
 
     /// <summary>The error of the ack.</summary>
@@ -88,6 +90,12 @@ internal sealed class FakeAttempt(string savedState = "")
     private object Serve(FakeCall call)
     {
         var request = call.Request<object>();
+        if (request is V1.ReportCaughtInterruptionRequest)
+        {
+            HasReportedCaughtInterruption = true;
+            return new V1.ReportCaughtInterruptionResponse();
+        }
+
         Requests.Add(request);
         return Respond(request) ?? new V1.SaveStateResponse();
     }

@@ -31,6 +31,7 @@ public sealed class AuditTests
         [typeof(GrantLeases)] = IsOwn,
         [typeof(GrantResumableLeases)] = IsOwn,
         [typeof(ExpireSession)] = IsOwn,
+        [typeof(RecordCaughtInterruption)] = "A worker reports it, and the job's history shows it.",
         [typeof(DrainSession)] = "It changes no job and no setting, and ends with its session.",
         [typeof(PlanOccurrences)] = IsOwn,
         [typeof(BulkStep)] = IsOwn,

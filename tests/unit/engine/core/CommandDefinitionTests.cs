@@ -31,6 +31,7 @@ public sealed class CommandDefinitionTests
         [typeof(SetPause)] = [HasSettings],
         [typeof(SetMaintenancePause)] = [HasSettings],
         [typeof(DrainSession)] = [],
+        [typeof(RecordCaughtInterruption)] = [Prefetches],
         [typeof(DeleteQueue)] = [ExpandsLeases],
         [typeof(DeleteNamespace)] = [ExpandsLeases],
         [typeof(SubmitJobs)] = [Splits, ExpandsLeases, Prefetches, ReadsJobs],

@@ -107,6 +107,7 @@ public sealed class CommandEdgeTests
                 Child = new ChildRef(Group.Lease, Group.Name, 0),
             }]),
         ["group"] = Group,
+        ["caught interruption"] = new RecordCaughtInterruption(Group.Lease, default),
         ["later group"] = Group with { Action = ChildrenAction.RetryLater },
         ["child step"] = new ChildStep(1, GroupStage.Cancelling, 1, [8]),
         ["release"] = new ReleaseRuns(1, [new RunRef(2, Token)]) { Started = [Token] },

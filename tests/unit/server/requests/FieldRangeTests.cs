@@ -52,6 +52,8 @@ public sealed class FieldRangeTests : IAsyncDisposable
         ["RetryPolicy.backoff"] = """{"backoff_max": "2592000s"}""",
         ["RetryPolicy.backoff_max"] = """{"backoff": "0.001s"}""",
         ["RunChildrenRequest"] = $$"""{"lease": "{{Lease}}", "name": "g", "count": 10000}""",
+        ["RunChildrenRequest.fingerprint"] =
+            $$"""{"lease": "{{Lease}}", "name": "g", "hash": "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="}""",
         ["SaveStateRequest"] = $$"""{"lease": "{{Lease}}", "number": 1}""",
         ["ScheduleSpec"] = """{"name": "s#", "times": {"cron": ["0 0 1 1 *"]}, "job": {"type": "t"}}""",
         ["SetJobByUniqueKeyRequest"] = """{"job": {"type": "t"}}""",

@@ -409,6 +409,9 @@ public static class FormatGenerators
         Long.Select(to => (Command)new ResumeCluster(to)),
         from isPaused in Bool from note in Text select (Command)new SetMaintenancePause(isPaused) { Note = note },
         from session in Gen.Choose(0, int.MaxValue) select (Command)new DrainSession((uint)session),
+        from number in Gen.Choose(0, int.MaxValue)
+        select (Command)new RecordCaughtInterruption(
+            new LeaseRef((uint)number, number, new FencingToken(number)), new byte[number % 9]),
         from space in Text from jobs in Jobs select (Command)new DeleteJobs(space, jobs),
         from space in Text from id in Text from kind in Gen.Elements(Enum.GetValues<BulkKind>()) from queue in Text
             from over in Long from force in Bool from states in UInt from filter in Bytes

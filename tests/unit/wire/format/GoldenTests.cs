@@ -144,6 +144,7 @@ public sealed class GoldenTests
         { nameof(ChildStep), "35 03 05 04 03 05 00 ac02" },
         { nameof(SetMaintenancePause), "36 01 03776879" },
         { nameof(DrainSession), "3d 07000000" },
+        { nameof(RecordCaughtInterruption), "3e 07000000 05 0900000000000000 01 65" },
     };
 
     public static TheoryData<string, string> ExtendedCommands => new()

@@ -272,7 +272,7 @@ internal static class Samples
         SetKeyOverride, SetPause, SaveState, new GrantResumableLeases(9, 16, 256, 1 << 20),
         RunChildren, new ChildStep(3, GroupStage.Cancelling, 4, [5, 0, 300]),
         new SetMaintenancePause(true) { Note = "why" },
-        new DrainSession(7),
+        new DrainSession(7), new RecordCaughtInterruption(new LeaseRef(7, 5, new FencingToken(9)), "e"u8.ToArray()),
     ];
 
     /// <summary>Commands of feature level 1 with the fields and values that level 2 adds.</summary>

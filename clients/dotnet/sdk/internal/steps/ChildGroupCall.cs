@@ -1,7 +1,5 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
-using System.Text;
 using Google.Protobuf;
+using Microsoft.Extensions.Logging;
 
 namespace Sched.Sdk.Internal;
 
@@ -9,13 +7,14 @@ namespace Sched.Sdk.Internal;
 /// Submits one group of children in pages, or reads its outcomes if it has finished. The cluster skips children that
 /// exist, so every request can be repeated.
 /// </summary>
-internal sealed class ChildGroupCall
+internal sealed partial class ChildGroupCall
 {
     private static readonly int MaxChildren = FieldRanges.RunChildrenRequest.Count.Max;
     private static readonly int MaxPageJobs = FieldRanges.RunChildrenRequest.JobsLength.Max;
 
     private readonly JobRequest[] _children;
     private readonly ByteString _hash;
+    private readonly ByteString _fingerprint;
     private int _pageBytes = RequestChunker.MaxBytes;
 
     public ChildGroupCall(JobContext job, string name, IEnumerable<JobRequest> children)
@@ -27,7 +26,7 @@ internal sealed class ChildGroupCall
                 $"Group '{name}' has more than {MaxChildren} children. Give each child more work, or use a batch.");
         }
 
-        _hash = ComputeHash(_children);
+        (_hash, _fingerprint) = (GroupIdentity.ComputeHash(_children), GroupIdentity.ComputeFingerprint(_children));
     }
 
     public JobContext Job { get; }
@@ -64,18 +63,15 @@ internal sealed class ChildGroupCall
         await Job.ReleaseIfRequestedAsync(Count == 0 ? Name : null);
     }
 
-    /// <summary>Tells the cluster that a requeue of the parent must reopen this group.</summary>
-    public Task ReportUncaughtAsync()
-    {
-        var request = NewRequest();
-        request.Uncaught = true;
-        return Job.SendChildrenAsync(request, CancellationToken.None);
-    }
-
     private async Task SubmitAsync(CancellationToken cancellationToken)
     {
         long? quotaBytes = null;
         var response = await Job.SendChildrenAsync(NewRequest(), cancellationToken);
+        if (response.PayloadsChanged)
+        {
+            Log.PayloadsChanged(Job.Logger, Job.Id, Name);
+        }
+
         while (response.State != V1.ChildrenState.ChildrenFinished)
         {
             await Job.ThrowIfEndedOrStoppedAsync();
@@ -147,7 +143,7 @@ internal sealed class ChildGroupCall
     }
 
     private V1.RunChildrenRequest NewRequest() =>
-        new() { Lease = Job.LeaseHandle, Name = Name, Count = Count, Hash = _hash };
+        new() { Lease = Job.LeaseHandle, Name = Name, Count = Count, Hash = _hash, Fingerprint = _fingerprint };
 
     private V1.RunChildrenRequest NewPage(int firstIndex)
     {
@@ -171,33 +167,19 @@ internal sealed class ChildGroupCall
 
     private static int SizeOf(V1.JobSpec child) => child.CalculateSize() + RequestChunker.FrameBytes;
 
-    // All clients compute the same hash, so that a parent can resume in another language.
-    private static ByteString ComputeHash(JobRequest[] children)
-    {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        foreach (var child in children)
-        {
-            Append(Encoding.UTF8.GetBytes(child.Type));
-            Append(child.Payload.Span);
-        }
-
-        return ByteString.CopyFrom(hash.GetHashAndReset());
-
-        void Append(ReadOnlySpan<byte> bytes)
-        {
-            Span<byte> length = stackalloc byte[sizeof(int)];
-            BinaryPrimitives.WriteInt32BigEndian(length, bytes.Length);
-            hash.AppendData(length);
-            hash.AppendData(bytes);
-        }
-    }
-
     private static bool IsPermanent(SchedException error) => error.Reason
-        is ErrorReasons.ChildrenChanged
-        or ErrorReasons.FamilyTooLarge
+        is ErrorReasons.FamilyTooLarge
         or ErrorReasons.DependencyCycle
         or ErrorReasons.InvalidField
         or ErrorReasons.InvalidState
         or ErrorReasons.PayloadTooLarge
         or ErrorReasons.DueOutOfRange;
+
+    private static partial class Log
+    {
+        [LoggerMessage(1, LogLevel.Warning,
+            "Job '{Id}' passes other payloads to its group '{Group}' than an earlier attempt did. It gets the results "
+            + "of the existing children, by position.")]
+        public static partial void PayloadsChanged(ILogger logger, string id, string group);
+    }
 }

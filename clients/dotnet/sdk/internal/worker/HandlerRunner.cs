@@ -87,7 +87,8 @@ internal sealed partial class HandlerRunner(
         var start = job.CalledAt = options.TimeProvider.GetTimestamp();
         Activity? activity = null;
         Exception? thrown = null;
-        JobResult result;
+        JobResult? result = null;
+        var hasCaughtInterruption = false;
         try
         {
             NotifyStart(job.Context);
@@ -106,11 +107,15 @@ internal sealed partial class HandlerRunner(
         }
         catch (Exception error)
         {
+            hasCaughtInterruption = job.Context.HasCaughtInterruption(result is null ? error : null);
             var cause = job.Context.End?.Error ?? error;
             var isStop = cause is OperationCanceledException && job.Stop.IsCancellationRequested;
             thrown = isStop ? null : cause;
-            result = job.Context.End?.Result
-                ?? (isStop ? ResultOfStop(job.Context) : await ResultOfErrorAsync(job.Context, cause));
+            result = job.Context.End?.Result ?? (isStop ? ResultOfStop(job.Context) : ResultOfError(cause));
+            if (hasCaughtInterruption && result.Kind == JobResultKind.UnsupportedType)
+            {
+                result = JobResult.Unsupported($"{result.Error} The handler went on after this interruption.");
+            }
         }
 
         if (job.Context.StopReason == StopReason.RunTimeout && result.Kind == JobResultKind.Retry)
@@ -128,12 +133,24 @@ internal sealed partial class HandlerRunner(
 
         // Flush the output first, because the cluster rejects output after the ack.
         await job.Context.WhenOutputIsKeptAsync();
+        await (hasCaughtInterruption ? job.Context.ReportCaughtInterruptionAsync() : Task.CompletedTask);
         home.Post(new FinishedRun(job, result));
         Telemetry.EndRun(activity, job.Context, result, job.RunTime);
+
+        // Log only after the result has been posted, so that a logger that throws cannot prevent the ack.
+        LogEnd(job.Context, thrown, hasCaughtInterruption);
+    }
+
+    private void LogEnd(JobContext job, Exception? thrown, bool hasCaughtInterruption)
+    {
         if (thrown is not null)
         {
-            // Log only after the result has been posted, so that a logger that throws cannot prevent the ack.
-            Log.HandlerThrew(options.Logger, thrown, job.Context.Id, job.Context.Type, job.Context.Attempt);
+            Log.HandlerThrew(options.Logger, thrown, job.Id, job.Type, job.Attempt);
+        }
+
+        if (hasCaughtInterruption)
+        {
+            Log.InterruptionCaught(options.Logger, job.Id, job.Type);
         }
     }
 
@@ -146,29 +163,10 @@ internal sealed partial class HandlerRunner(
     };
 
     // An exception in user code is a failed attempt. After a child's failure, a retry would get the same outcomes.
-    private static async Task<JobResult> ResultOfErrorAsync(JobContext job, Exception error)
+    private static JobResult ResultOfError(Exception error)
     {
         var text = ErrorText.TrimFrameworkFrames(error.ToString());
-        if (job.IsSuspended || ChildFailedException.FindIn(error) is not { } failure)
-        {
-            return JobResult.Retry(text);
-        }
-
-        try
-        {
-            await failure.Call.ReportUncaughtAsync();
-        }
-        catch (OperationCanceledException)
-        {
-            // Without the report, a requeue would not reopen the group, so leave the failure to the next attempt.
-            return ResultOfStop(job);
-        }
-        catch (SchedException)
-        {
-            // The cluster does not reopen this group.
-        }
-
-        return JobResult.Fail(text);
+        return ChildFailedException.FindIn(error) is null ? JobResult.Retry(text) : JobResult.Fail(text);
     }
 
     private void NotifyStart(JobContext job)
@@ -208,5 +206,10 @@ internal sealed partial class HandlerRunner(
         [LoggerMessage(3, LogLevel.Warning,
             "The handler for job '{Id}' registered a callback on its token, and the callback threw an exception.")]
         public static partial void CancelThrew(ILogger logger, Exception error, string id);
+
+        [LoggerMessage(4, LogLevel.Warning,
+            "The handler for job '{Id}' ('{Type}') caught a suspension or a stop, so its error handling may have run "
+            + "although nothing had failed. Let OperationCanceledException propagate.")]
+        public static partial void InterruptionCaught(ILogger logger, string id, string type);
     }
 }

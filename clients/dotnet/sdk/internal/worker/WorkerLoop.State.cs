@@ -48,6 +48,21 @@ internal sealed partial class WorkerLoop
             return null;
         });
 
+    /// <summary>Tries once, because the report must not hold up the job or the worker's stop. Never throws.</summary>
+    public Task ReportCaughtInterruptionAsync(string lease) => _executor.RunAsync(async () =>
+    {
+        try
+        {
+            var request = new V1.ReportCaughtInterruptionRequest { Lease = lease };
+            return await AttemptAsync((workers, options) => workers.ReportCaughtInterruptionAsync(request, options));
+        }
+        catch (SchedException)
+        {
+            // The worker's log has the warning too.
+            return null;
+        }
+    });
+
     /// <summary>
     /// Asks the handler to stop, so that the job is released, if the worker is shutting down or a test resumes the job
     /// at this point.

@@ -38,6 +38,21 @@ public sealed class ReopenedGroupTests : IDisposable
             _cluster.ListOutcomes(Parent));
     }
 
+    [Theory]
+    [InlineData(AckType.Fail, RunState.Scheduled, RunState.Ready)]
+    [InlineData(AckType.Success, RunState.Ready, RunState.Succeeded)]
+    public void A_failed_group_is_reopened_without_a_report(AckType childAck, RunState parent, RunState child)
+    {
+        var children = _cluster.AwaitChildren(_cluster.StartJob(), 1);
+        _cluster.RunJobs(childAck, children);
+        _cluster.RunJobs(AckType.Fail, Parent);
+
+        Assert.Equal(parent, _cluster.RequeueJob(Parent).State);
+        _cluster.ApplyAllSteps();
+
+        Assert.Equal(child, _cluster.GetState(children[0]));
+    }
+
     [Fact]
     public void A_child_that_was_requeued_before_its_parent_is_awaited()
     {
@@ -97,18 +112,6 @@ public sealed class ReopenedGroupTests : IDisposable
             var next = Assert.Single(_cluster.LeaseResumable(9));
             Assert.Equal(expected, _cluster.AckLease(next, AckType.Success).RunSeq);
         }
-    }
-
-    [Fact]
-    public void A_parent_that_failed_for_another_reason_does_not_reopen_its_group()
-    {
-        var child = _cluster.AwaitChildren(_cluster.StartJob(), 1)[0];
-        _cluster.RunJobs(AckType.Fail, child, Parent);
-
-        Assert.Equal(RunState.Ready, _cluster.RequeueJob(Parent).State);
-
-        Assert.False(_cluster.ApplyNextSteps());
-        Assert.Equal(RunState.Dead, _cluster.GetState(child));
     }
 
     [Theory]

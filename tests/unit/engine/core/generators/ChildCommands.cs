@@ -59,8 +59,12 @@ internal sealed class ChildCommands(Random random, ModelState state)
         < 87 => Step(),
         < 92 => Pick(static run => run.KeepsPayload && IsInFamily(run)) is { } dead ? [Requeue(dead)] : [],
         < 97 => Pick(IsInFamily) is { } changed ? [Change(changed)] : [],
-        _ => [new PutNamespace(Namespace, null) { Limits = Quotas() }],
+        _ => [new PutNamespace(Namespace, null) { Limits = Quotas() }, .. ReportCaughtInterruptions()],
     };
+
+    private IEnumerable<Command> ReportCaughtInterruptions() => state.Runs.Values.Where(_ => state.FeatureLevel >= 3)
+        .SelectMany(static run => run.History).TakeLast(3).Select(static attempt => new RecordCaughtInterruption(
+            new LeaseRef(attempt.Session, attempt.RunSeq, attempt.Token), "caught"u8.ToArray()));
 
     // Usually continues the parent's last group as a worker does, and sometimes stops halfway.
     private Command[] RunParent(ModelRun parent)
@@ -76,6 +80,7 @@ internal sealed class ChildCommands(Random random, ModelState state)
         if (group is { IsFinished: true } && group.Outcomes.Any(static child => child.State == RunState.Dead))
         {
             Command[] failure = [request with { Action = ChildrenAction.ReportUncaught }, Ack(parent, AckType.Fail, 0)];
+            failure = parent.Seq % 3 == 0 ? failure[1..] : failure;
             return random.Next(3) == 0 ? failure : [.. failure, Requeue(parent)];
         }
 
