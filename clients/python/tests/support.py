@@ -20,7 +20,7 @@ import aiohttp
 from aiohttp import web
 from yarl import URL
 
-from schedclient import AsyncSched, JobContext, JobInfo, SchedError, current_job
+from schedclient import AsyncSched, JobContext, JobInfo, JobState, SchedError, current_job
 
 T = TypeVar("T")
 
@@ -62,6 +62,7 @@ async def run_job(
     max_attempts: int = 2,
     state: str | None = None,
     slots: int = 4,
+    until: Callable[[JobInfo], object] | None = None,
 ) -> JobInfo:
     """Runs a job until it has finished. ``name`` is its ID and its queue, and ``state`` its initial saved state."""
 
@@ -83,7 +84,11 @@ async def run_job(
         await sched.call("POST", f"/v1/leases/{leased['lease']}/state", {"number": 1, "state": state})
         await sched.call("POST", f"/v1/leases/{leased['lease']}", {"release": True})
     async with sched.worker(queues=[name], slots=slots):
-        return await handle.wait()
+        return await (eventually(handle.get, until) if until else handle.wait())
+
+
+def waits_for_a_build(job: JobInfo) -> bool:
+    return job.state is JobState.SCHEDULED and job.raw["history"][0]["outcome"] == "UNSUPPORTED"
 
 
 @asynccontextmanager

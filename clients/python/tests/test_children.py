@@ -24,8 +24,9 @@ from schedclient import (
     Suspended,
     current_job,
 )
+from schedclient._worker.group_identity import fingerprint_of
 
-from .support import FAST_RETRY, Fault, Proxy, Request, eventually, list_jobs, run_job
+from .support import FAST_RETRY, SOURCE, Fault, Proxy, Request, eventually, list_jobs, run_job
 
 
 @dataclass
@@ -177,19 +178,16 @@ async def test_the_next_attempt_continues_with_a_rejected_child(sched: AsyncSche
 
 
 @pytest.mark.parametrize(
-    "mentioned", ["CHILDREN_CHANGED", "INVALID_FIELD", "'id'", "DEPENDENCY_CYCLE", "10,000", "4 KiB", "'g' had raised"]
+    "mentioned", ["INVALID_FIELD", "'id'", "DEPENDENCY_CYCLE", "10,000", "4 KiB", "'g' had raised"]
 )
 async def test_a_mistake_with_children_fails_the_job_permanently_even_if_it_is_caught(
     sched: AsyncSched, name: str, mentioned: str
 ) -> None:
     child = sched.job("child", queue=name)(lambda size: "x" * size)
-    starts: list[int] = []
     await sched.submit("holder", unique_key=name, delay="1h")
 
     def handler(job: JobContext) -> None:
-        starts.append(1)
         children = {
-            "CHILDREN_CHANGED": [child.prepare(len(starts))],
             "INVALID_FIELD": [child.prepare(1), child.using(priority=8).prepare(1)],
             "'id'": [child.prepare(1), child.using(id="own").prepare(1)],
             "DEPENDENCY_CYCLE": [child.using(after=[name]).prepare(1)],
@@ -218,7 +216,48 @@ async def test_a_handler_that_swallows_its_suspension_cannot_continue(sched: Asy
         with suppress(Suspended):
             job.step("later", lambda: ran.append(results))
 
-    assert ((await run_job(sched, name, handler)).state, ran) == (JobState.SUCCEEDED, [[7]])
+    job = await run_job(sched, name, handler)
+
+    assert (job.state, ran) == (JobState.SUCCEEDED, [[7]])
+    await eventually(lambda: sched.get(name), lambda job: "went on" in job.raw["history"][0].get("error", ""))
+
+
+async def test_a_changed_constant_or_an_added_property_does_not_stop_a_parent(sched: AsyncSched, name: str) -> None:
+    sched.job("child", queue=name)(lambda page, **_: page)
+    builds, results = [{"locale": "en"}, {"locale": "de", "added": "x"}], list[object]()
+
+    def handler(job: JobContext) -> None:
+        extra = builds.pop(0)
+        results.extend(job.run_children("g", [sched.prepare("child", {"page": page, **extra}) for page in (1, 2)]))
+
+    job = await run_job(sched, name, handler)
+
+    assert (job.state, job.attempts, results) == (JobState.SUCCEEDED, 1, [1, 2])
+    assert "error" not in job.raw["history"][0]
+
+
+async def test_a_parent_with_another_order_waits_until_a_build_passes_the_same(sched: AsyncSched, name: str) -> None:
+    ran: list[object] = []
+    child, builds = sched.job("child", queue=name)(lambda page: ran.append(page)), [[1, 2], [2, 1], [1, 2]]
+
+    def handler(job: JobContext) -> None:
+        try:
+            job.run_children("g", map(child.prepare, builds.pop(0)))
+        except Exception:
+            ran.append("refund")
+
+    job = await run_job(sched, name, handler)
+
+    assert (job.state, job.attempts, sorted(map(str, ran))) == (JobState.SUCCEEDED, 1, ["1", "2"])
+    assert "CHILDREN_CHANGED" in job.raw["history"][0]["error"]
+
+
+def test_fingerprints_equal_those_of_the_other_clients() -> None:
+    vectors = json.loads((SOURCE.parents[2] / "tests/conformance/group-fingerprints.json").read_text("utf-8"))
+
+    for group in (vector[side] for vector in vectors for side in ("before", "after")):
+        children = [(type, payload.encode()) for type, payload in (each.split(" ", 1) for each in group["children"])]
+        assert fingerprint_of(children).hex() == group["fingerprint"], group
 
 
 async def test_failed_children_can_be_caught_or_read_as_outcomes(sched: AsyncSched, name: str) -> None:
@@ -260,7 +299,11 @@ def group(error: ChildFailed) -> None:
     raise ExceptionGroup("tasks", [KeyError(), error])
 
 
-@pytest.mark.parametrize("leave", [reraise, wrap, group])
+def own(_: ChildFailed) -> None:
+    raise Fail("Its own.")
+
+
+@pytest.mark.parametrize("leave", [reraise, wrap, group, own])
 async def test_an_uncaught_failure_makes_the_parent_dead_and_its_requeue_runs_the_dead_children(
     proxy: Proxy, name: str, leave: Callable[[ChildFailed], None]
 ) -> None:
@@ -278,14 +321,13 @@ async def test_an_uncaught_failure_makes_the_parent_dead_and_its_requeue_runs_th
         except ChildFailed as error:
             leave(error)
 
-    proxy.once("lose request", lambda request: request.body.get("uncaught"))
     job = await run_job(sched, name, handler)
 
     [dead] = await list_jobs(sched, parent=name, states="DEAD")
     counts, failure = {JobState.DEAD: 1, JobState.SUCCEEDED: 1}, FailedChild(dead["id"], 1, JobState.DEAD, "no")
     assert (job.state, job.attempts) == (JobState.DEAD, 1)
     assert job.children == (ChildGroup("g", 2, counts, True, (failure,), "", uncaught=True),)
-    assert dead["id"] in job.error
+    assert (dead["id"] in job.error) == (leave is not own)
     await sched.call("POST", "/v1/jobs:requeue", {"ids": [name]})
     async with sched.worker():
         assert ((await sched.wait(name)).state, sorted(ran)) == (JobState.SUCCEEDED, [0, 1, 1])
@@ -304,4 +346,3 @@ async def test_an_exception_during_the_handling_of_a_failure_is_retried(proxy: P
     job = await run_job(sched, name, handler)
 
     assert (job.state, job.attempts) == (JobState.DEAD, 2)
-    assert not any("uncaught" in each for each in calls(proxy))

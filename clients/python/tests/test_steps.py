@@ -24,7 +24,7 @@ from schedclient import (
     current_job,
 )
 
-from .support import FAST_RETRY, Fault, Proxy, Request, run_job, saves
+from .support import FAST_RETRY, Fault, Proxy, Request, run_job, saves, waits_for_a_build
 
 
 @dataclass
@@ -169,14 +169,18 @@ async def test_a_job_of_rc1_keeps_its_finished_steps_and_its_cursor(
     assert saves(proxy)[-1]["state"] == '{"steps":[["a","done"],["b","done"]]}'
 
 
-@pytest.mark.parametrize("state", ['{"done":[5],"step":"a"}', '{"steps":[5]}', "5", "text"])
-async def test_a_state_without_steps_fails_the_attempt(sched: AsyncSched, name: str, state: str) -> None:
+@pytest.mark.parametrize("state", ['{"done":[5],"step":"a"}', '{"steps":[5]}', "text", '{"steps":[["a","done",5]]}'])
+async def test_unreadable_state_waits_for_another_build(sched: AsyncSched, name: str, state: str) -> None:
     ran: list[int] = []
 
-    job = await run_job(sched, name, lambda job: job.step("new", lambda: ran.append(1)), state=state)
+    def handler(job: JobContext) -> None:
+        with suppress(Exception):
+            job.step("a", lambda: ran.append(1), Upload)
+        ran.append(2)
 
-    assert (job.state, job.attempts, ran) == (JobState.DEAD, 2, [])
-    assert f"schedctl job requeue {job.id} --start-over" in job.error
+    job = await run_job(sched, name, handler, state=state, until=waits_for_a_build)
+
+    assert (job.state, job.attempts, ran) == (JobState.SCHEDULED, 0, [])
 
 
 def after_a_raising_step(job: JobContext) -> None:
@@ -335,8 +339,8 @@ async def test_a_rejected_save_fails_the_attempt_even_if_it_is_caught(proxy: Pro
     def handler(job: JobContext) -> None:
         try:
             events.append(job.step("a", lambda: f"attempt {job.attempt}"))
-        except SchedError as error:
-            events.append(error.reason)
+        except Suspended as error:
+            events.append(getattr(error.__cause__, "reason", ""))
 
     proxy.once(SchedError("No.", "FEATURE_NOT_ENABLED", code=9), lambda request: request.path.endswith("/state"))
     job = await run_job(AsyncSched(proxy.url), name, handler)
@@ -416,3 +420,34 @@ async def test_a_stopping_worker_releases_a_job_at_its_next_step_save_or_call(
     job = await handle.get()
     assert (job.state, job.attempts, job.saved_state) == (JobState.READY, 0, steps and {"steps": steps})
     assert job.step == ("a" if steps else "")
+
+
+@pytest.mark.parametrize("step_raises", [False, True])
+@pytest.mark.parametrize(("caught", "events"), [(Exception, []), (BaseException, ["refund"])])
+async def test_a_stop_passes_except_exception_and_is_recorded_if_it_is_caught(
+    sched: AsyncSched, name: str, caught: type[BaseException], events: list[str], step_raises: bool
+) -> None:
+    ran: list[str] = []
+
+    def charge() -> None:
+        worker.stop()
+        if step_raises and current_job().wait_cancelled():
+            raise ConnectionError
+
+    @sched.job(queue=name)
+    def checkout() -> None:
+        try:
+            current_job().step("charge", charge)
+            current_job().step("ship", lambda: ran.append("ship"))
+        except caught:
+            ran.append("refund")
+            raise Fail("Refunded.") from None
+
+    handle = await checkout.submit()
+    worker = sched.worker(shutdown_timeout=0 if step_raises else None)
+    async with worker:
+        await worker.wait()
+
+    job = await handle.get()
+    assert (job.state, job.attempts, ran) == (JobState.READY, 0, events)
+    assert ("went on" in job.raw["history"][0].get("error", "")) == bool(events)

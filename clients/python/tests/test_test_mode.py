@@ -329,10 +329,10 @@ def test_children_run_their_handlers_unless_they_are_stubbed(test: SchedTest) ->
     assert run(test, other_language) == [500_500]
 
 
-def test_children_that_change_after_a_resume_fail_their_parent(test: SchedTest) -> None:
+def test_children_that_change_after_a_resume_stop_their_parent(test: SchedTest) -> None:
     numbers = itertools.count()
 
-    with pytest.raises(Fail, match="CHILDREN_CHANGED"):
+    with pytest.raises(UnreadablePayload, match="CHILDREN_CHANGED"):
         run(test, lambda job: job.run_children("squares", [square.prepare(next(numbers))]))
 
 

@@ -105,12 +105,15 @@ class ResultError(Exception):
     """A job succeeded, but its result was too large, could not be stored, or does not have the declared type."""
 
 
-class JobCancelledError(Exception):
-    """Raised by ``JobContext.raise_if_cancelled`` and by steps and children in a handler that should stop."""
+class JobCancelledError(BaseException):
+    """Ends a handler that should stop. Like ``asyncio.CancelledError``, it passes ``except Exception``.
+
+    ``JobContext.raise_if_cancelled``, steps and children raise it, also when the worker of a healthy job stops.
+    """
 
 
 class Suspended(BaseException):
-    """Ends a handler whose job has been suspended. Do not catch it: the handler no longer has the job's lease."""
+    """Ends a handler whose job continues in a later attempt. Do not catch it: the attempt is over."""
 
 
 class UnreadablePayload(Exception):
@@ -118,6 +121,13 @@ class UnreadablePayload(Exception):
 
     def __str__(self) -> str:
         return f"This build cannot read the payload. {super().__str__()}"
+
+
+class UnreadableState(UnreadablePayload):
+    """A build cannot continue what an earlier attempt has stored. The handler receives ``Suspended`` instead."""
+
+    def __str__(self) -> str:
+        return Exception.__str__(self)
 
 
 class Fail(Exception):

@@ -122,7 +122,7 @@ class ChildGroup:
     """The children of one ``run_children`` call. ``counts`` has those that exist, by state.
 
     ``failures`` has the first ten that have failed, and ``wait_reason`` is that of the first waiting child.
-    ``uncaught`` is true if the group has failed its parent, whose requeue then also requeues the dead children.
+    ``uncaught`` is true if children have failed, and a requeue of the dead parent would run them again.
     """
 
     name: str

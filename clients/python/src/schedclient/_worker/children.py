@@ -5,8 +5,6 @@ Payloads and results are converted in the handler's thread. The coroutines run o
 
 from __future__ import annotations
 
-import base64
-import hashlib
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlencode
@@ -19,7 +17,9 @@ from .._options import PreparedJob
 from .._splitting import MAX_ITEM_BYTES_PER_REQUEST, body_of
 from .._submitter import count_that_fits
 from .._waits import ChildOutcome
+from .group_identity import identity_of
 from .guard import CallGuard
+from .settings import log
 
 if TYPE_CHECKING:
     from .lease import Lease
@@ -28,7 +28,6 @@ MAX_CHILDREN = 10_000
 MAX_LISTED_FAILURES = 10
 
 PERMANENT_REASONS = (
-    "CHILDREN_CHANGED",
     "FAMILY_TOO_LARGE",
     "DEPENDENCY_CYCLE",
     "INVALID_FIELD",
@@ -52,7 +51,7 @@ class GroupRunner:
         self._name = name
         self._codecs = [job._result for job in jobs]
         self._jobs = [encode_request(spec) for spec in specs]
-        self._identity = {"name": name, "count": len(specs), "hash_base64": _hash_of(specs)}
+        self._identity = {"name": name, **identity_of(specs)}
         self._page_bytes = MAX_ITEM_BYTES_PER_REQUEST
         self._finished: list[Json] = []
         self.outcomes: list[ChildOutcome[Any]] = []
@@ -62,6 +61,8 @@ class GroupRunner:
         try:
             await self._submit()
         except SchedError as error:
+            if error.reason == "CHILDREN_CHANGED":
+                self._guard.wait_for_another_build(f"{error.reason}: {error}")
             if error.reason in PERMANENT_REASONS:
                 self._guard.fail(f"The group '{self._name}' was rejected with {error.reason}. {error}")
             raise
@@ -80,7 +81,6 @@ class GroupRunner:
 
     def _raise_if_failed(self) -> None:
         if failures := [each for each in self.outcomes if not each.succeeded]:
-            self._lease.failed_groups[self._name] = self._identity
             raise ChildFailed(self._name, len(self.outcomes), len(failures), failures[:MAX_LISTED_FAILURES])
 
     def _result(self, index: int) -> Any:
@@ -91,10 +91,20 @@ class GroupRunner:
             read_result(child)
         except ResultError as error:
             self._guard.fail(f"Child {index} of group '{self._name}' has no usable result. {error}")
-        return typed_result(child, self._codecs[index])
+        try:
+            return typed_result(child, self._codecs[index])
+        except ResultError as error:
+            self._guard.wait_for_another_build(f"This build cannot read child {index} of '{self._name}'. {error}")
 
     async def _submit(self) -> None:
         response = await self._send({}, [])
+        if response.get("payloads_changed"):
+            log.warning(
+                "Job %s passes other payloads to its group '%s' than an earlier attempt did. It gets the results of "
+                "the existing children, by position.",
+                self._lease.context.id,
+                self._name,
+            )
         validated, quota_bytes = 0, 0
         while response["state"] != "CHILDREN_FINISHED":
             start = response.get("next_index", 0)
@@ -122,12 +132,3 @@ class GroupRunner:
         self._guard.check_at_safe_point()
         head = encode_request(self._identity | fields).removesuffix(b"}")
         return await self._lease.run_children(body_of(b'%b,"jobs":[%b]}' % (head, b",".join(jobs)), len(jobs)))
-
-
-def _hash_of(specs: Sequence[Json]) -> str:
-    digest = hashlib.sha256()
-    for spec in specs:
-        payload = base64.b64decode(spec.get("payload_base64", "")) or spec.get("payload", "").encode()
-        for part in (spec["type"].encode(), payload):
-            digest.update(len(part).to_bytes(4, "big") + part)
-    return base64.b64encode(digest.digest()).decode()

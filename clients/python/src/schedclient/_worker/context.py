@@ -175,10 +175,10 @@ class JobContext:
     def run_children(self, name: str, jobs: Iterable[PreparedJob[R]]) -> list[R]:
         """Runs 0 to 10,000 prepared jobs as children, and returns their results in order.
 
-        Each child is created once. It inherits this job's queue, key, priority and headers, unless it sets them. The
-        call ends the handler by raising ``Suspended``, and the job waits without a slot, an attempt or a timeout. The
-        handler then runs again, and must pass the same types and payloads. The name follows the rules of ``step``. See
-        docs/develop/children.md.
+        Each child is created once. It inherits this job's queue, key, priority, headers and labels, unless it sets
+        them. The call ends the handler by raising ``Suspended``, and the job waits without a slot, an attempt or a
+        timeout. The handler then runs again, and must pass the same items in the same order, or the job waits for
+        another build. The name follows the rules of ``step``. See docs/develop/children.md.
 
         Raises:
             ChildFailed: All children have finished, but not all have succeeded.

@@ -140,6 +140,7 @@ class Execution:
         return _tracing.run_span(self._lease.job, self._lease.context.queue)
 
     def _success(self, result: Any) -> Json:
+        self._lease.context._guard.observe()
         if ending := self._lease.context._guard.close(has_returned=True):
             return self._failure(ending)
         if result is None:
@@ -158,13 +159,14 @@ class Execution:
             return {"retry": f"{type(error).__name__} was raised, and could not be described."}
 
     def _describe_failure(self, error: BaseException) -> Json:
-        error = self._lease.context._guard.close(has_returned=False) or error
+        guard = self._lease.context._guard
+        guard.observe(error)
+        error = guard.close(has_returned=False) or error
         if self._lease.is_suspended:
             return {"suspended": True}  # It is never sent.
         try:
             if failure := _find_child_failure(error):
                 _tracing.record_failure(error)
-                self._lease.uncaught_group = self._lease.failed_groups.get(failure.group)
                 return {"fail": _shorten(str(error) if error is failure else f"{error!r} was caused by: {failure}")}
 
             # A task group wraps the exceptions of its tasks.

@@ -2,23 +2,28 @@
 
 from __future__ import annotations
 
+import asyncio
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, NoReturn
 
-from .._errors import Fail, JobCancelledError, Suspended
+from .._errors import Fail, JobCancelledError, Suspended, UnreadableState
 
 if TYPE_CHECKING:
     from .lease import Lease
 
 MAX_NAME_CHARS = 128
 
+_INTERRUPTIONS = (Suspended, JobCancelledError, asyncio.CancelledError)
+
 
 class CallGuard:
     """Admits one step or group of an attempt at a time, and records the exception that has ended the attempt.
 
-    That exception is a permanent mistake, a suspension, a stop or a rejected save. Catching it changes nothing.
+    That exception is a permanent mistake, a suspension, a stop, unreadable state or a rejected save. Catching it
+    changes nothing. After all but the first, the job continues later, so the handler receives an interruption that
+    passes ``except Exception``.
     """
 
     def __init__(self, lease: Lease) -> None:
@@ -29,20 +34,38 @@ class CallGuard:
         self._raised: str | None = None
         self._ending: BaseException | None = None
         self._is_closed = False
+        self._has_interrupted = False
+        self.has_caught_interruption = False
 
     def fail(self, message: str) -> NoReturn:
         """Fails the job permanently."""
         self.end(Fail(message))
 
+    def wait_for_another_build(self, message: str) -> NoReturn:
+        """Ends the attempt without counting it."""
+        self.end(UnreadableState(message))
+
     def end(self, error: BaseException) -> NoReturn:
         """Ends the attempt with this exception, unless another one has ended it."""
-        self._ending = self._ending or error
-        raise self._ending
+        ending = self._ending = self._ending or error
+        self._has_interrupted = not isinstance(ending, Fail)
+        if isinstance(ending, Fail) or not isinstance(ending, Exception):
+            raise ending
+        context = self._lease.context
+        raise (JobCancelledError(context.stop_reason) if context.cancelled else Suspended()) from ending
+
+    def observe(self, error: BaseException | None = None) -> None:
+        """Notes if the handler's code has gone on after an interruption, or has raised this other exception."""
+        is_interruption = isinstance(error, _INTERRUPTIONS) or (
+            isinstance(error, BaseExceptionGroup) and error.subgroup(_INTERRUPTIONS) is not None
+        )
+        if (self._has_interrupted or self._lease.is_suspended) and not is_interruption:
+            self.has_caught_interruption = True
 
     def check(self) -> None:
         """Raises if the attempt has ended, or if the handler should stop."""
         if self._ending is not None:
-            raise self._ending
+            self.end(self._ending)
         if self._is_closed:
             raise RuntimeError("The handler has already returned. Finish its steps and children before that.")
         if self._lease.is_suspended:
@@ -58,6 +81,7 @@ class CallGuard:
     def admit(self, name: str) -> None:
         """Starts a step or group. It counts as running until its ``running`` block ends."""
         with self._lock:
+            self.observe()
             self.check_at_safe_point()
 
             # The cluster counts UTF-16 code units.
@@ -83,8 +107,9 @@ class CallGuard:
         try:
             yield
         except BaseException as error:
-            if self._lease.context.cancelled and self._ending is None:
-                self._ending = error
+            self.observe(error)
+            if self._lease.context.cancelled or self._has_interrupted:
+                self.end(error)
             raise
         finally:
             self._running = None

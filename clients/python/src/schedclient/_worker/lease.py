@@ -55,9 +55,6 @@ class Lease:
         """If set, no ack is sent, so the attempt ends with the session, as if the worker had been killed."""
         self.is_suspended = False
         """If set, a suspension has ended the lease, so no ack is sent."""
-        self.failed_groups: dict[str, Json] = {}
-        """The name, size and hash of each group that has raised ``ChildFailed``."""
-        self.uncaught_group: Json | None = None
         self._may_be_suspended = False
         self._has_passed_proxy = False
         self._save_number = int(job.get("save_number", 0))
@@ -168,15 +165,20 @@ class Lease:
     async def acknowledge(self, ack: Json, batcher: AckBatcher, stopping: asyncio.Event) -> None:
         """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
         await self._send_output()
-        if self.is_left_to_expire or self.is_suspended:
+        if self.is_left_to_expire:
             return
+        if not self.is_suspended:
+            await self._send_ack(ack, batcher, stopping)
+        if self.context._guard.has_caught_interruption:
+            await self._report_caught_interruption()
+
+    async def _send_ack(self, ack: Json, batcher: AckBatcher, stopping: asyncio.Event) -> None:
         give_up_at = time.monotonic() + self._settings.session_ttl
-        if self.uncaught_group is None and await batcher.try_ack(self.name, ack):
+        if await batcher.try_ack(self.name, ack):
             return
         is_replaced = False
         while True:
             try:
-                await self._report_uncaught_group()
                 await self._transport.call("POST", self._path, ack, timeout=RETRY_SECONDS)
                 return
             except SchedError as error:
@@ -239,16 +241,16 @@ class Lease:
             self._has_passed_proxy = rejection.reason in LOST_REASONS
         return False
 
-    async def _report_uncaught_group(self) -> None:
-        """The report makes a requeue of the job requeue the dead children. The job fails even if it is rejected."""
-        if self.uncaught_group is not None:
-            body = self.uncaught_group | {"uncaught": True}
-            try:
-                await self._transport.call("POST", f"{self._path}/children", body, timeout=RETRY_SECONDS)
-            except SchedError as error:
-                if error.transient:
-                    raise
-            self.uncaught_group = None
+    async def _report_caught_interruption(self) -> None:
+        """Tries once, because the report must not hold up the worker's stop."""
+        log.warning(
+            "The handler of job %s caught a suspension or a stop, so its error handling may have run although nothing "
+            "had failed. Catch Exception, and not BaseException.",
+            self.context.id,
+        )
+        with contextlib.suppress(SchedError):
+            path = f"{self._path}/caught-interruption"
+            await self._transport.call("POST", path, {}, timeout=RETRY_SECONDS, may_retry=lambda: False)
 
     async def _call_for_handler(self, method: str, resource: str, body: Json | bytes | None = None) -> Json:
         """Sends a request at least once, and retries it until the handler should stop."""

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from .. import _io
 from .._codec import ValueCodec, return_annotation, to_exact_json
 from .._durations import Duration, check_duration
-from .._errors import SchedError
+from .._errors import JobCancelledError, SchedError
 from .._models import Json
 from .._options import JobRef, job_ids
 from .._scalars import show
@@ -53,7 +53,10 @@ class StepRunner:
 
     @cached_property
     def _records(self) -> dict[str, StepRecord]:
-        records = decode_state(self._lease.job)
+        try:
+            records = decode_state(self._lease.job)
+        except RuntimeError as error:
+            self._guard.wait_for_another_build(str(error))
         self._has_state = records is not None
         return records or {}
 
@@ -171,6 +174,7 @@ class StepRunner:
             self._guard.fail(f"Step '{step.name}' returned a coroutine. Use 'await job.aio.step(...)', and await it.")
 
         # A step that was asked to stop may have returned early.
+        self._guard.observe()
         self._guard.check()
         if step.is_in_wait:
             self._guard.fail(f"Step '{step.name}' returned before its wait had ended. Await wait_for().")
@@ -187,7 +191,10 @@ class StepRunner:
 
     def _stored_value(self, name: str, codec: ValueCodec) -> Any:
         self._guard.check()
-        value = codec.load(json.loads(self._records[name].data or "null"))
+        try:
+            value = codec.load(json.loads(self._records[name].data or "null"))
+        except (TypeError, ValueError) as error:
+            self._guard.wait_for_another_build(f"This build cannot read a stored step. {error}")
         self._guard.finish(name)
         return value
 
@@ -262,7 +269,7 @@ class StepRunner:
             return
         if outcome.timed_out or any(each.status != "SUCCEEDED" for each in outcome.targets):
             record = StepRecord("started", self._record_of(step).data)
-            with contextlib.suppress(Exception):
+            with contextlib.suppress(Exception, JobCancelledError):
                 await self._save({step.name: record}, step.name, without_progress=True, may_release=False)
 
     async def _save(

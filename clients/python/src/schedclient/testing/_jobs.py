@@ -123,7 +123,7 @@ class SubmittedBatch:
 
 
 def inherit(spec: Json, origin: Json, *names: str) -> Json:
-    """Returns a child or follow-up with the headers and the named fields of its origin, unless it sets its own."""
-    headers = {**origin.get("headers", {}), **spec.get("headers", {})}
+    """Returns a child or follow-up with the headers, labels and named fields of its origin, unless it sets them."""
+    maps = {name: {**origin.get(name, {}), **spec.get(name, {})} for name in ("headers", "labels")}
     inherited = {name: origin[name] for name in names if name in origin and spec.get(name, "") == ""}
-    return spec | inherited | ({"headers": headers} if headers else {})
+    return spec | inherited | {name: each for name, each in maps.items() if each}
