@@ -101,6 +101,7 @@ async function runScript({ behaviors, stages = [] }, job) {
     throwUnlessSuccess();
   };
   console.log(`start ${token} ${Date.now()} ${job.attempt} ${job.queue} ${job.id}`);
+  job.onAttemptEnd(() => console.log(`end ${token} ${Date.now()} ${outcome}`));
   try {
     await (behaviors.some((each) => each.saves) ? job.step("cursor", runWithCursor) : setTimeout(behavior.ms));
     for (const [index, stage] of stages.slice(0, stages.length - (behavior.skips ?? 0)).entries()) {
@@ -123,8 +124,6 @@ async function runScript({ behaviors, stages = [] }, job) {
     }
 
     throw error;
-  } finally {
-    console.log(`end ${token} ${Date.now()} ${outcome}`);
   }
 }
 

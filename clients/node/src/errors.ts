@@ -155,7 +155,12 @@ export class RateLimited extends Error {
   }
 }
 
-/** Ends a handler whose job has been suspended. If you catch it, throw it again: the job's lease has ended. */
+/** A build cannot continue what an earlier attempt has stored. The job waits for another, without using an attempt. */
+export class UnreadableState extends Error {
+  override readonly name = "UnreadableState";
+}
+
+/** What middleware receives from `next` if the job has been suspended. A handler never receives it. */
 export class Suspended extends Error {
   override readonly name = "Suspended";
 

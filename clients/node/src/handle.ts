@@ -78,7 +78,7 @@ export interface ChildGroup {
   failures: { id: string; index: number; state: JobState; error: string | undefined }[];
   /** Why the first waiting child is waiting. */
   waitReason: string | undefined;
-  /** Whether the group has failed its parent, whose requeue then also requeues the dead children. */
+  /** Whether children have failed, and a requeue of the dead parent would run them again. */
   uncaught: boolean;
 }
 

@@ -16,6 +16,7 @@ export {
   type StopReason,
   SubmitManyError,
   Suspended,
+  UnreadableState,
 } from "./errors.js";
 export type {
   CancelOptions,

@@ -23,6 +23,7 @@ export interface WireJobSpec {
   payload?: string;
   payload_base64?: string;
   headers?: Record<string, string>;
+  labels?: Record<string, string>;
   [field: string]: unknown;
 }
 
@@ -68,12 +69,14 @@ export interface WireGroupIdentity {
   name: string;
   count: number;
   hash_base64: string;
+  fingerprint_base64: string;
 }
 
 export interface WireChildrenResponse {
   state?: "CHILDREN_NEW" | "CHILDREN_INCOMPLETE" | "CHILDREN_SUSPENDED" | "CHILDREN_FINISHED";
   next_index?: number;
   quota_bytes?: string;
+  payloads_changed?: boolean;
 }
 
 export interface WireChildGroup {
@@ -193,7 +196,8 @@ export type WireAck =
   | { snooze: string }
   | { rate_limited: { retry_after: string; whole_queue: boolean; message: string } }
   | { release: true }
-  | { unsupported_type: true };
+  | { unsupported_type: true }
+  | { unreadable_payload: string };
 
 export interface WireScheduleSpec {
   name: string;

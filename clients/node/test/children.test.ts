@@ -1,9 +1,11 @@
 // The client's part of children. See docs/reference/state-machine.md#children.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { ChildFailed, type ChildOptions, Fail, type SchedError } from "schedclient";
-import { connect, eventually, FAST_RETRY, ignore, type Json, observe, runJob, work } from "./support.js";
+import { connect, eventually, FAST_RETRY, ignore, type Json, observe, PACKAGE, runJob, work } from "./support.js";
 
 const range = (count: number) => [...Array(count).keys()];
 const indexOf = (child: Json): number => child.child_of.index ?? 0;
@@ -159,8 +161,7 @@ describe("children", { concurrency: 6 }, () => {
     assert.deepEqual([state, reasons, ran.sort()], ["SUCCEEDED", ["UNIQUE_CONFLICT"], [0, 1, 2]]);
   });
 
-  const mistakes: Record<string, (starts: number) => [number[], ChildOptions?]> = {
-    CHILDREN_CHANGED: (starts) => [[starts]],
+  const mistakes: Record<string, () => [number[], ChildOptions?]> = {
     INVALID_FIELD: () => [[1], { priority: 99 }],
     DEPENDENCY_CYCLE: () => [[1], { after: ["j"] }],
     "10000": () => [range(10_001)],
@@ -172,10 +173,9 @@ describe("children", { concurrency: 6 }, () => {
       const { sched } = await connect();
       await sched.job("holder").submit(undefined, { uniqueKey: "held", delay: "1h" });
       const child = sched.job("child", {}, (size: number) => "x".repeat(size));
-      let starts = 0;
 
       const { state, attempts, steps, error } = await runJob(t, sched, async (job) => {
-        const [sizes, options = {}] = mistake(++starts);
+        const [sizes, options = {}] = mistake();
         await job.runChildren("g", child, sizes, () => options).catch(ignore);
         await job.step("later", ignore).catch(ignore);
       });
@@ -185,17 +185,42 @@ describe("children", { concurrency: 6 }, () => {
     });
   }
 
-  it("a handler that swallows its suspension cannot continue", async (t) => {
+  it("a changed constant or an added property does not stop a parent", async (t) => {
     const { sched } = await connect();
-    const child = sched.job("child", {}, () => 7);
-    const ran: unknown[] = [];
+    const child = sched.job("child", {}, ({ page }: { page: number }) => page);
+    const builds = [{ locale: "en" }, { locale: "de", added: true }];
 
-    const { state } = await runJob(t, sched, async (job) => {
-      const results = await job.runChildren("g", child, [undefined]).catch(ignore);
-      await job.step("later", () => ran.push(results)).catch(ignore);
+    const { state, attempts } = await runJob(t, sched, async (job) => {
+      const extra = builds.shift();
+      const pages = [1, 2].map((page) => ({ page, ...extra }));
+      assert.deepEqual(await job.runChildren("g", child, pages), [1, 2]);
     });
 
-    assert.deepEqual([state, ran], ["SUCCEEDED", [[7]]]);
+    assert.deepEqual([state, attempts], ["SUCCEEDED", 1]);
+  });
+
+  it("a parent with another order waits until a build passes the same order", async (t) => {
+    const { sched, read } = await connect();
+    const ran: unknown[] = [];
+    const child = sched.job("child", {}, (page: number) => ran.push(page));
+    const builds = [range(2), range(2).reverse(), range(2)];
+
+    const { state, attempts } = await runJob(t, sched, (job) =>
+      job.runChildren("g", child, builds.shift() ?? []).catch(() => ran.push("refund")),
+    );
+
+    assert.deepEqual([state, attempts, ran.sort()], ["SUCCEEDED", 1, [0, 1]]);
+    assert.match((await read("jobs/j")).history[0].error, /CHILDREN_CHANGED/);
+  });
+
+  it("fingerprints equal those of the other clients", async () => {
+    const { fingerprintOf } = await import(join(PACKAGE, "dist/worker/group-identity.js"));
+    const vectors = JSON.parse(readFileSync(join(PACKAGE, "../../tests/conformance/group-fingerprints.json"), "utf8"));
+
+    for (const { children, fingerprint } of vectors.flatMap(({ before, after }: Json) => [before, after])) {
+      const pairs = children.map((each: string) => [each.split(" ")[0], Buffer.from(each.replace(/^\w+ /, ""))]);
+      assert.equal(fingerprintOf(pairs).toString("hex"), fingerprint, `${children}`);
+    }
   });
 
   it("failed children can be caught, or read as outcomes", async (t) => {
@@ -223,13 +248,12 @@ describe("children", { concurrency: 6 }, () => {
   const exits: Record<string, (error: Error) => Error> = {
     itself: (error) => error,
     cause: (cause) => new Error("Wrapped.", { cause }),
+    own: (error) => new Fail(error.message),
     aggregate: (error) => new AggregateError([new Error("Other."), error]),
   };
   for (const [kind, exit] of Object.entries(exits)) {
     it(`an uncaught failure makes the parent dead, and its requeue runs the dead children: ${kind}`, async (t) => {
-      const { sched, list, calls } = await observe(t, ({ body, response, pass }) =>
-        body.uncaught && calls.filter(({ uncaught }) => uncaught).length === 1 ? response.destroy() : pass(),
-      );
+      const { sched, list } = await connect();
       const ran: number[] = [];
       const child = sched.job("child", {}, (number: number) => {
         if (ran.push(number) <= 2 && number === 1) throw new Fail("no");
@@ -251,13 +275,13 @@ describe("children", { concurrency: 6 }, () => {
   }
 
   it("another error during the handling of a failure is retried", async (t) => {
-    const { sched, calls } = await observe(t);
+    const { sched } = await connect();
     const child = sched.job("child", {}, () => Promise.reject(new Fail("no")));
 
     const { state, attempts } = await runJob(t, sched, (job) =>
       job.runChildren("g", child, [undefined]).catch(() => assert.fail("Not now.")),
     );
 
-    assert.deepEqual([state, attempts, calls.some(({ uncaught }) => uncaught)], ["DEAD", 2, false]);
+    assert.deepEqual([state, attempts], ["DEAD", 2]);
   });
 });

@@ -121,13 +121,15 @@ describe("steps", { concurrency: 6 }, () => {
   }
 
   for (const saved of ['{"done":[5],"step":"a"}', '{"steps":[5]}', "5", "text"]) {
-    it(`a state without steps fails the attempt: ${saved}`, async (t) => {
-      const { sched } = await connect();
+    it(`a state without steps waits for another build: ${saved}`, async (t) => {
+      const { sched, read } = await connect();
+      const handler = (job: JobContext) => job.step("new", fails).catch(fails);
 
-      const { state, attempts, error } = await runJob(t, sched, (job) => job.step("new", fails), { state: saved });
+      const { attempts } = await runJob(t, sched, handler, { state: saved, until: "SCHEDULED" });
 
-      assert.deepEqual([state, attempts], ["DEAD", 2]);
-      assert.ok(error?.includes("schedctl job requeue j --start-over"), error);
+      const [{ outcome, error }] = (await read("jobs/j")).history;
+      assert.deepEqual([attempts, outcome], [0, "UNSUPPORTED"]);
+      assert.ok(error.includes("schedctl job requeue j --start-over"), error);
     });
   }
 
@@ -225,7 +227,7 @@ describe("steps", { concurrency: 6 }, () => {
     assert.ok(job.error?.includes("max_attempts"), job.error);
   });
 
-  it("a rejected save fails the attempt even if it is caught", async (t) => {
+  it("a rejected save fails the attempt without running its catch block", async (t) => {
     const { sched, saves } = await observe(t, ({ path, response, pass }) => {
       if (!path.endsWith("/state") || saves.length > 1) return pass();
       return response.writeHead(400).end(JSON.stringify({ code: 9, reason: "FEATURE_NOT_ENABLED", message: "No." }));
@@ -236,7 +238,7 @@ describe("steps", { concurrency: 6 }, () => {
       events.push(await job.step("a", () => `attempt ${job.attempt}`).catch((error: SchedError) => error.reason));
     });
 
-    assert.deepEqual([state, events], ["SUCCEEDED", ["FEATURE_NOT_ENABLED", "attempt 2"]]);
+    assert.deepEqual([state, events], ["SUCCEEDED", ["attempt 2"]]);
   });
 
   it("a job that waits for capacity runs no step and sends no ack", async (t) => {
@@ -250,21 +252,18 @@ describe("steps", { concurrency: 6 }, () => {
       job.step("a", () => events.push("ran")).catch((error: Error) => events.push(error.name)),
     );
 
-    assert.deepEqual([state, attempts, events], ["SUCCEEDED", 1, ["Suspended", "ran"]]);
+    assert.deepEqual([state, attempts, events], ["SUCCEEDED", 1, ["ran"]]);
     const acks = requests.flatMap((body) => body.acks ?? [body]);
     assert.equal(acks.filter((ack) => "success" in ack || "release" in ack).length, 1);
   });
 
   for (const force of [false, true]) {
-    it(`a step that returns after a stop is not finished (force: ${force})`, async (t) => {
+    it(`a step that is stopped at its cursor is not finished (force: ${force})`, async (t) => {
       const { sched, saves } = await observe(t);
       const stopped = deferred<StopReason>();
       const job = sched.job("t", {}, async (_, job) => {
-        const action = async () => {
-          await sched.cancel(job.id, { force });
-          await assert.rejects(job.saveCursor(1), { name: "AbortError" });
-        };
-        await job.step("a", action).catch((error: JobAbortedError) => stopped.resolve(error.reason));
+        job.onAttemptEnd(() => stopped.resolve((job.signal.reason as JobAbortedError).reason));
+        await job.step("a", () => sched.cancel(job.id, { force }).then(() => job.saveCursor(1)));
       });
       work(t, sched, { heartbeatInterval: "5s" });
 

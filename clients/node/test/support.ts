@@ -47,12 +47,12 @@ export function work(t: TestContext, sched: Sched, options: WorkerOptions = {}):
   return worker;
 }
 
-/** Runs the job "j" until it has finished, and leaves its worker running. `state` is its initial saved state. */
+/** Runs the job "j" until it has finished or is in the state `until`. `state` is its initial saved state. */
 export async function runJob(
   t: TestContext,
   sched: Sched,
   handler: (job: JobContext) => unknown,
-  { state = "", maxAttempts = 2 } = {},
+  { state = "", maxAttempts = 2, until = "" } = {},
 ) {
   const definition = sched.job("handler", FAST_RETRY, (_, job) => handler(job));
   const handle = await definition.submit(undefined, { id: "j", maxAttempts });
@@ -64,7 +64,7 @@ export async function runJob(
   }
 
   work(t, sched);
-  return handle.wait();
+  return until ? eventually(() => handle.get().then((job) => (job.state === until ? job : undefined))) : handle.wait();
 }
 
 /** Polls until the condition returns a truthy value, and returns that value. */

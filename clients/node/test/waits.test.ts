@@ -49,13 +49,14 @@ describe("waits", { concurrency: 6 }, () => {
     assert.deepEqual(await handle.result(), ["submitted", true, "PENDING"]);
   });
 
-  it("a step that swallows its suspension is asked to stop, and is not finished", async (t) => {
+  it("a step that is suspended has its signal aborted, and is not finished", async (t) => {
     const { sched } = await connect();
     const slow = await sched.job("slow").submit(undefined, { delay: "1h" });
     const stopped = deferred<StopReason>();
     const job = sched.job("t", {}, async (_, job) => {
       const wait = () => job.waitFor({ jobs: [slow] }).catch(ignore);
-      await job.step("a", wait).catch((error: JobAbortedError) => stopped.resolve(error.reason));
+      job.onAttemptEnd(() => stopped.resolve((job.signal.reason as JobAbortedError).reason));
+      await job.step("a", wait);
     });
     work(t, sched);
 

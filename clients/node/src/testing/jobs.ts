@@ -147,5 +147,6 @@ export class RecordedJob implements SubmittedJob {
 export function inherit(spec: WireJobSpec, origin: Partial<WireJobSpec>, ...names: string[]): WireJobSpec {
   const isInherited = (name: string) => names.includes(name) && (spec[name] ?? "") === "";
   const inherited = Object.fromEntries(Object.entries(origin).filter(([name]) => isInherited(name)));
-  return { ...spec, ...inherited, ...(origin.headers && { headers: { ...origin.headers, ...spec.headers } }) };
+  const merged = (name: "headers" | "labels") => origin[name] && { [name]: { ...origin[name], ...spec[name] } };
+  return { ...spec, ...inherited, ...merged("headers"), ...merged("labels") };
 }

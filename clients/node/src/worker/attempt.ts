@@ -11,6 +11,7 @@ import {
   RateLimited,
   Snooze,
   type StopReason,
+  UnreadableState,
 } from "../errors.js";
 import type { JobState } from "../handle.js";
 import { decodePayload, decodeResult, encodeResult } from "../json.js";
@@ -22,6 +23,7 @@ import type { WireAck, WireAwaited, WireChildSpec, WireLease } from "../wire.js"
 import type { AckBatcher } from "./ack-batcher.js";
 import { AttemptScope } from "./attempt-scope.js";
 import { GroupRunner } from "./children.js";
+import { Cleanups } from "./cleanups.js";
 import type { Handler, JobContext } from "./context.js";
 import type { DeadlockDetector } from "./deadlock-detector.js";
 import { CallGuard } from "./guard.js";
@@ -57,10 +59,13 @@ export class Attempt {
   readonly #lease: Lease;
   readonly #output: JobOutput;
   readonly #requests: LeaseRequests;
+  readonly #cleanups: Cleanups;
   readonly #controller = new AbortController();
   readonly #scope = new AttemptScope((error, origin) => this.#onUncaught(error, origin));
   #onAbort: (() => void) | undefined;
   #isLeftToExpire = false;
+  #isAcknowledged = false;
+  #hasCaughtInterruption = false;
 
   constructor(services: Omit<AttemptServices, "thread">, queue: string, job: WireLease) {
     this.#services = services;
@@ -71,6 +76,7 @@ export class Attempt {
       const isTimeout = reason === "CANCELLED" && performance.now() > deadline - TIMEOUT_SKEW_MS;
       this.abort(isTimeout ? "RUN_TIMEOUT" : reason);
     };
+    this.#cleanups = new Cleanups(job.id, services.logger);
     this.#output = new JobOutput(services, job);
     this.#requests = new LeaseRequests(services.transport, job, {
       signal: this.#controller.signal,
@@ -89,13 +95,9 @@ export class Attempt {
    */
   async acknowledge(ack: WireAck, pollEnded: () => Promise<unknown>): Promise<boolean> {
     await this.#output.close();
-    if (!this.#requests.isSuspended) {
-      if ("release" in ack) await pollEnded();
-      if (!this.#isLeftToExpire) return this.#lease.ack(ack, this.#services.acks, this.#services.isStopping);
-    }
-
-    this.#lease.stopHeartbeats();
-    return !this.#isLeftToExpire;
+    this.#isAcknowledged = await this.#sendAck(ack, pollEnded);
+    if (this.#isAcknowledged && this.#hasCaughtInterruption) await this.#requests.reportCaughtInterruption();
+    return this.#isAcknowledged;
   }
 
   /** Asks a running handler to stop. Only the first reason counts. */
@@ -124,6 +126,8 @@ export class Attempt {
       return ack;
     }
 
+    void this.#scope.run(() => this.#cleanups.close());
+
     // After an uncaught exception, the handler most likely waits for the callback that threw it, and holds nothing.
     if (!this.#stopReason) return { retry: truncate(messageOf(this.#controller.signal.reason)) };
 
@@ -135,6 +139,26 @@ export class Attempt {
     }
 
     return { retry: `${messageOf(this.#controller.signal.reason)} The handler did not stop within ${stopGraceMs} ms.` };
+  }
+
+  async #sendAck(ack: WireAck, pollEnded: () => Promise<unknown>): Promise<boolean> {
+    if (!this.#requests.isSuspended) {
+      if ("release" in ack) await pollEnded();
+      if (!this.#isLeftToExpire) return this.#lease.ack(ack, this.#services.acks, this.#services.isStopping);
+    }
+
+    this.#lease.stopHeartbeats();
+    return !this.#isLeftToExpire;
+  }
+
+  #onInterruptionCaught(): void {
+    if (this.#hasCaughtInterruption) return;
+    this.#hasCaughtInterruption = true;
+    if (this.#isAcknowledged) void this.#requests.reportCaughtInterruption();
+    this.#services.logger.warn(
+      `The handler of job '${this.#job.id}' went on after a suspension or a stop, so its error handling may have run ` +
+        "although nothing had failed. In a catch block, call job.signal.throwIfAborted() first.",
+    );
   }
 
   #abort(reason: Error): void {
@@ -166,21 +190,26 @@ export class Attempt {
   }
 
   async #invoke(handler: Handler<unknown, unknown>): Promise<WireAck> {
-    const { signal } = this.#controller;
+    const [{ signal }, cleanups] = [this.#controller, this.#cleanups];
     try {
       const { middleware, deadlockDetector } = this.#services;
-      const guard = new CallGuard(this.#requests);
+      const guard = new CallGuard(this.#requests, () => this.#onInterruptionCaught());
       const job = this.#context(guard);
-      const call = () => handler(decodePayload(this.#job), job);
-      const run = () => guard.supervise(() => runWithMiddleware(middleware, job, call));
+      const start = () => handler(decodePayload(this.#job), job);
+      const call = () => guard.runHandler(start).finally(() => cleanups.run());
+      const run = () => guard.supervise(() => runWithMiddleware(middleware, job, call)).finally(() => cleanups.close());
       const traced = () => traceRun(this.#job, this.#queue, run, () => this.#requests.isSuspended);
       const result = encodeResult(await deadlockDetector.observe(job, traced));
       return { success: result && truncate(result) };
     } catch (error) {
       const failure = findChildFailure(error);
       if (failure) {
-        await this.#requests.reportUncaught(failure.group);
         return { fail: truncate(error === failure ? failure.message : `${messageOf(error)}\n${failure.message}`) };
+      }
+
+      if (error instanceof UnreadableState) {
+        this.#services.logger.error(`Job '${this.#job.id}' waits for another build. ${error.message}`);
+        return { unreadable_payload: truncate(error.message) };
       }
 
       if (error instanceof Snooze) return { snooze: error.delay };
@@ -206,9 +235,9 @@ export class Attempt {
   }
 
   #context(guard: CallGuard): JobContext {
-    const [job, requests] = [this.#job, this.#requests];
-    const steps = new StepRunner(job, requests, guard, this.#services.logger);
-    const group = (name: string, specs: WireChildSpec[]) => new GroupRunner(requests, guard, name, specs);
+    const [job, requests, { logger }] = [this.#job, this.#requests, this.#services];
+    const steps = new StepRunner(job, requests, guard, logger);
+    const group = (name: string, specs: WireChildSpec[]) => new GroupRunner(requests, guard, logger, name, specs);
     const members: Omit<JobContext, "cursor"> = {
       id: job.id,
       type: job.type,
@@ -229,11 +258,15 @@ export class Attempt {
       },
       print: (...values) => this.#output.write(format(...values)),
       predecessorResult: <Result>() => predecessorResultOf(job) as Result,
-      dependencies: async () => ((await requests.read<WireAwaited>("awaited")).dependencies ?? []).map(awaitedTargetOf),
+      onAttemptEnd: (cleanup) => this.#cleanups.add(cleanup),
+      dependencies: async () => {
+        const { dependencies = [] } = await guard.shield(requests.read<WireAwaited>("awaited"));
+        return dependencies.map(awaitedTargetOf);
+      },
       step: (name, action) => guard.run(name, () => steps.run(name, action)) as Promise<never>,
       saveCursor: (cursor) => {
         // The guard records a failure, so a save that is not awaited need not end the process.
-        const saved = steps.saveCursor(cursor);
+        const saved = guard.shield(steps.saveCursor(cursor));
         saved.catch(() => {});
         return saved;
       },

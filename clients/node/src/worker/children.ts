@@ -1,10 +1,11 @@
-import { createHash } from "node:crypto";
 import { MAX_JOBS_PER_REQUEST } from "../contract.js";
 import { ChildFailed, hasReason, messageOf } from "../errors.js";
 import { decodeResult } from "../json.js";
+import type { Logger } from "../logger.js";
 import { bodyOf, countThatFits, MAX_ITEM_BYTES_PER_REQUEST } from "../splitting.js";
 import { type ChildOutcome, waitTargetOf } from "../waits.js";
 import type { WireChildrenResponse, WireChildSpec, WireGroupIdentity, WireTarget } from "../wire.js";
+import { identityOf } from "./group-identity.js";
 import type { CallGuard } from "./guard.js";
 import type { LeaseRequests } from "./lease-requests.js";
 
@@ -12,7 +13,6 @@ const MAX_CHILDREN = 10_000;
 const MAX_LISTED_FAILURES = 10;
 
 const PERMANENT = [
-  "CHILDREN_CHANGED",
   "FAMILY_TOO_LARGE",
   "DEPENDENCY_CYCLE",
   "INVALID_FIELD",
@@ -25,19 +25,21 @@ const PERMANENT = [
 export class GroupRunner {
   readonly #lease: LeaseRequests;
   readonly #guard: CallGuard;
+  readonly #logger: Logger;
   readonly #identity: WireGroupIdentity;
   readonly #jobs: string[];
   readonly #outcomes: ChildOutcome[] = [];
   #pageBytes = MAX_ITEM_BYTES_PER_REQUEST;
 
-  constructor(lease: LeaseRequests, guard: CallGuard, name: string, specs: WireChildSpec[]) {
+  constructor(lease: LeaseRequests, guard: CallGuard, logger: Logger, name: string, specs: WireChildSpec[]) {
     if (specs.length > MAX_CHILDREN) {
       guard.fail(`The group '${name}' has over ${MAX_CHILDREN} children. Use a batch, or several groups.`);
     }
 
     this.#lease = lease;
     this.#guard = guard;
-    this.#identity = { name, count: specs.length, hash_base64: hashOf(specs) };
+    this.#logger = logger;
+    this.#identity = identityOf(name, specs);
     this.#jobs = specs.map((spec) => JSON.stringify(spec));
   }
 
@@ -45,6 +47,7 @@ export class GroupRunner {
   async outcomes(): Promise<ChildOutcome[]> {
     const { name, count } = this.#identity;
     await this.#submit().catch((error) => {
+      if (hasReason(error, "CHILDREN_CHANGED")) this.#guard.waitForAnotherBuild(`${error.reason}: ${error.message}`);
       if (!hasReason(error, ...PERMANENT)) throw error;
       this.#guard.fail(`The group '${name}' was rejected with ${error.reason}. ${error.message}`);
     });
@@ -67,6 +70,13 @@ export class GroupRunner {
 
   async #submit(): Promise<void> {
     let response = await this.#send({}, []);
+    if (response.payloads_changed) {
+      this.#logger.warn(
+        `Job '${this.#lease.jobId}' passes other payloads to its group '${this.#identity.name}' than an earlier ` +
+          "attempt did. It gets the results of the existing children, by position.",
+      );
+    }
+
     let [validated, quotaBytes] = [0, 0];
     while (response.state !== "CHILDREN_FINISHED") {
       const start = response.next_index ?? 0;
@@ -117,20 +127,6 @@ export class GroupRunner {
   #failure(): ChildFailed {
     const { name, count } = this.#identity;
     const failures = this.#outcomes.filter(({ succeeded }) => !succeeded);
-    this.#lease.failedGroups.set(name, this.#identity);
     return new ChildFailed(name, count, failures.length, failures.slice(0, MAX_LISTED_FAILURES));
   }
-}
-
-function hashOf(specs: WireChildSpec[]): string {
-  const hash = createHash("sha256");
-  const length = Buffer.alloc(4);
-  for (const { type, payload = "", payload_base64: base64 } of specs) {
-    for (const part of [Buffer.from(type), base64 ? Buffer.from(base64, "base64") : Buffer.from(payload)]) {
-      length.writeUInt32BE(part.length);
-      hash.update(length).update(part);
-    }
-  }
-
-  return hash.digest("base64");
 }

@@ -43,6 +43,12 @@ export interface JobContext {
   readonly timeZone: string | undefined;
   /** Aborted with a `JobAbortedError` on cancellation, run timeout, a lost lease, suspension or shutdown. */
   readonly signal: AbortSignal;
+  /**
+   * Registers a function that runs when this attempt ends, however it ends. Use it instead of `finally` around steps
+   * and children, which never settle if the job is suspended or the handler should stop. The functions run one at a
+   * time, the last one first. Their errors are logged, and do not change the job's outcome.
+   */
+  onAttemptEnd(cleanup: () => unknown): void;
   /** Reports progress: 0 to 100, with a note of up to 256 characters. Frequent reports are combined. */
   progress(percent: number, note?: string): void;
   /** Appends a line to the job's output, formatted like `console.log`. `schedctl job log` shows it live. */
@@ -64,17 +70,18 @@ export interface JobContext {
    * next, and give it its own name of up to 128 characters. The names and values of all steps share 4 KiB. A mistake in
    * this fails the job permanently, even if the handler catches the `Fail`. See docs/develop/resumable-jobs.md.
    *
-   * @throws {JobAbortedError} The handler should stop, also because the worker is shutting down.
+   * If the handler should stop, also because the worker is shutting down, the attempt ends and the promise never
+   * settles. So neither `catch` nor `finally` runs: see `onAttemptEnd`.
    */
   step<Value>(name: string, action: () => Value): Promise<Serialized<Awaited<Value>>>;
   /** The value that the running step saved last, or undefined. Reading it outside a step fails the job permanently. */
   readonly cursor: unknown;
-  /** Saves a JSON value as the running step's `cursor`, and resolves when it is stored durably. Throws like `step`. */
+  /** Saves a JSON value as the running step's `cursor`, and resolves when it is stored durably. Stops like `step`. */
   saveCursor(cursor: unknown): Promise<void>;
   /**
    * Inside a step, waits for existing jobs and closed batches, without using a slot or an attempt.
    *
-   * It ends the handler by throwing `Suspended`. When the targets have finished, successfully or not, or after the
+   * It ends the attempt, and never settles. When the targets have finished, successfully or not, or after the
    * timeout, the step runs again, and the same call returns the outcome. If the step then throws after a timeout or an
    * unsuccessful target, its retry waits again. Other targets after the resume, or a second wait without `saveCursor`
    * in between, fail the job permanently.
@@ -84,14 +91,13 @@ export interface JobContext {
    * Runs one child per payload, 0 to 10,000, and returns their results in order. For per-child options, pass a
    * function.
    *
-   * Each child is created once. It inherits this job's queue, key, priority and headers, unless its definition or the
-   * options set them. The call ends the handler by throwing `Suspended`, and the job waits without a slot, an attempt
-   * or a timeout. The handler then runs again, and must pass the same type and payloads. The name follows the rules of
-   * `step`. See docs/develop/children.md.
+   * Each child is created once. It inherits this job's queue, key, priority, headers and labels, unless its definition
+   * or the options set them. The first call ends the attempt and never settles, and the job waits without a slot, an
+   * attempt or a timeout. The handler then runs again, and must pass the same items in the same order, or the job waits
+   * for another build. The name follows the rules of `step`. See docs/develop/children.md.
    *
    * @throws {ChildFailed} All children have finished, but not all have succeeded.
    * @throws {SchedError} A child was rejected, for example for its unique key. The next attempt continues with it.
-   * @throws {JobAbortedError} The handler should stop, also because the worker is shutting down.
    */
   runChildren<Payload, Result, Options extends ChildOptions>(
     name: string,

@@ -1,6 +1,6 @@
 // The rules that steps and groups of children share. See docs/reference/state-machine.md#steps.
 import { inspect } from "node:util";
-import { Fail } from "../errors.js";
+import { Fail, type JobAbortedError, Suspended, UnreadableState } from "../errors.js";
 import type { LeaseRequests } from "./lease-requests.js";
 
 const MAX_NAME_CHARS = 128;
@@ -29,25 +29,30 @@ class ObservedPromise<T> extends Promise<T> {
 
 /**
  * Admits one step or group of an attempt at a time, and records the error that has ended the attempt: a permanent
- * mistake, a suspension, a stop or a rejected save. Catching that error changes nothing.
+ * mistake, a suspension, a stop, unreadable state or a rejected save. Catching that error changes nothing. After all
+ * but the first, the job continues later. The handler's call then never settles, so that no catch block runs.
  */
 export class CallGuard {
   readonly #lease: LeaseRequests;
+  readonly #onCaught: () => void;
   readonly #names = new Set<string>();
   readonly #unawaited = new Set<{ name: string }>();
   #running: string | undefined;
   #thrown: string | undefined;
   #ending: { error: unknown } | undefined;
   #isClosed = false;
+  #interrupt: (error: unknown) => void = () => {};
 
-  constructor(lease: LeaseRequests) {
+  /** `onCaught` is called if the handler goes on after an interruption, for example from a `Promise.race`. */
+  constructor(lease: LeaseRequests, onCaught: () => void) {
+    this.#onCaught = onCaught;
     this.#lease = lease;
   }
 
-  /** Runs the handler. If an error has ended the attempt, it replaces the handler's outcome. */
+  /** Runs the middleware and the handler. If an error has ended the attempt, it replaces the handler's outcome. */
   async supervise<T>(handler: () => Promise<T>): Promise<T> {
     try {
-      const result = await handler();
+      const result = await this.#untilInterrupted(handler);
       const name = this.#running ?? [...this.#unawaited][0]?.name;
       if (name !== undefined) this.fail(`The handler returned without awaiting '${name}'. Await each step and call.`);
       if (this.#ending) throw this.#ending.error;
@@ -59,6 +64,30 @@ export class CallGuard {
     }
   }
 
+  /** Runs the handler inside its middleware, and rejects as soon as it is interrupted. */
+  runHandler(handler: () => unknown): Promise<unknown> {
+    const observe = (error?: unknown) => {
+      if ((this.#isInterrupted || this.#lease.isSuspended) && !isInterruption(error)) this.#onCaught();
+    };
+    return this.#untilInterrupted(() => {
+      const result = (async () => handler())();
+      result.then(() => observe(), observe).catch(() => {});
+      return result;
+    });
+  }
+
+  /** Returns the same result, unless the call is interrupted. The attempt then ends, and the result never settles. */
+  shield<T>(call: Promise<T>): Promise<T> {
+    const interrupt = this.#interrupt;
+    return call.catch((error) => {
+      if (this.#lease.signal.aborted) this.#ending ??= { error };
+      if (!this.#isInterrupted) throw error;
+      this.#lease.abortHandler();
+      interrupt(this.#ending?.error);
+      return new Promise<never>(() => {});
+    });
+  }
+
   /** Runs a step or group. Unless it calls `finish`, only the same name may be tried again. */
   run<T>(name: string, call: () => Promise<T>): Promise<T> {
     return this.mustBeAwaited(name, this.#runAlone(name, call));
@@ -68,7 +97,7 @@ export class CallGuard {
   mustBeAwaited<T>(name: string, result: Promise<T>): Promise<T> {
     const call = { name };
     this.#unawaited.add(call);
-    return ObservedPromise.of(result, () => this.#unawaited.delete(call));
+    return ObservedPromise.of(this.shield(result), () => this.#unawaited.delete(call));
   }
 
   finish(name: string): void {
@@ -79,6 +108,11 @@ export class CallGuard {
   /** Fails the job permanently. */
   fail(message: string): never {
     this.end(new Fail(message));
+  }
+
+  /** Ends the attempt without counting it. */
+  waitForAnotherBuild(message: string): never {
+    this.end(new UnreadableState(message));
   }
 
   /** Ends the attempt with this error, unless another one has ended it. */
@@ -94,19 +128,38 @@ export class CallGuard {
     if (this.#lease.signal.aborted) this.end(this.#lease.signal.reason);
   }
 
+  /** Like `check`, for a step that has returned. If it was asked to stop, it may have caught that error. */
+  checkAfterStep(): void {
+    if ((this.#lease.signal.reason as JobAbortedError | undefined)?.reason === "WORKER_STOPPING") this.#onCaught();
+    this.check();
+  }
+
   /** Like `check`, but a stopping worker also releases the job, because no work would be lost. */
   checkAtSafePoint(): void {
     this.#lease.abortIfWorkerStopping();
     this.check();
   }
 
+  get #isInterrupted(): boolean {
+    return this.#ending !== undefined && !(this.#ending.error instanceof Fail);
+  }
+
+  async #untilInterrupted<T>(run: () => Promise<T>): Promise<T> {
+    const outer = this.#interrupt;
+    try {
+      return await new Promise<T>((resolve, reject) => {
+        this.#interrupt = reject;
+        run().then(resolve, reject);
+      });
+    } finally {
+      this.#interrupt = outer;
+    }
+  }
+
   async #runAlone<T>(name: string, call: () => Promise<T>): Promise<T> {
     this.#admit(name);
     try {
       return await call();
-    } catch (error) {
-      if (this.#lease.signal.aborted) this.#ending ??= { error };
-      throw error;
     } finally {
       this.#running = undefined;
     }
@@ -138,4 +191,8 @@ export class CallGuard {
 
     [this.#running, this.#thrown] = [name, name];
   }
+}
+
+function isInterruption(error: unknown): boolean {
+  return error instanceof Suspended || (error instanceof Error && error.name === "AbortError");
 }

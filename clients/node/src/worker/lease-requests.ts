@@ -2,11 +2,13 @@ import { Deadline } from "../deadline.js";
 import { hasReason, JobAbortedError, SchedError, type StopReason, Suspended } from "../errors.js";
 import type { BodySource } from "../splitting.js";
 import type { Transport } from "../transport.js";
-import type { WireChildrenResponse, WireGroupIdentity, WireLease } from "../wire.js";
+import type { WireChildrenResponse, WireLease } from "../wire.js";
 import { LOST } from "./lease.js";
 
 // The transport also retries an exceeded quota. This limits how long the handler waits for that error.
 const RETRY_MS = 1_000;
+
+const REPORT_MS = 5_000;
 
 interface SaveResponse {
   cancelling?: boolean;
@@ -23,8 +25,7 @@ export interface RequestingAttempt {
 
 /** Sends a handler's requests for its lease. Those that can suspend the job are sent one at a time, in order. */
 export class LeaseRequests {
-  /** The groups that have thrown `ChildFailed`, by name. */
-  readonly failedGroups = new Map<string, WireGroupIdentity>();
+  readonly jobId: string;
   readonly #transport: Transport;
   readonly #path: string;
   readonly #attempt: RequestingAttempt;
@@ -34,6 +35,7 @@ export class LeaseRequests {
   #isSuspended = false;
 
   constructor(transport: Transport, job: WireLease, attempt: RequestingAttempt) {
+    this.jobId = job.id;
     this.#transport = transport;
     this.#path = `/v1/leases/${job.lease}`;
     this.#saveNumber = Number(job.save_number ?? 0);
@@ -52,6 +54,11 @@ export class LeaseRequests {
   /** Whether a heartbeat can fail because of a suspension, whose response may still be in transit. */
   get mayBeSuspended(): boolean {
     return this.#isSuspending || this.#isSuspended;
+  }
+
+  /** Aborts the signal of a handler whose attempt ends, unless it is aborted already. */
+  abortHandler(): void {
+    this.#attempt.abort("SUSPENDED");
   }
 
   abortIfWorkerStopping(): void {
@@ -74,10 +81,10 @@ export class LeaseRequests {
     return this.#change<WireChildrenResponse>("children", body, ({ state }) => state === "CHILDREN_SUSPENDED");
   }
 
-  /** Makes a requeue of the job requeue the group's dead children. The job fails even if this does. Never throws. */
-  async reportUncaught(name: string): Promise<void> {
-    const group = this.failedGroups.get(name);
-    if (group) await this.#request("POST", "children", { ...group, uncaught: true }).catch(() => {});
+  /** Records in the job's history that its handler has caught an interruption. Tries once, and never throws. */
+  async reportCaughtInterruption(): Promise<void> {
+    const options = { body: {}, deadline: Deadline.forOneAttempt(REPORT_MS) };
+    await this.#transport.request("POST", `${this.#path}/caught-interruption`, options).catch(() => {});
   }
 
   read<T>(resource: string): Promise<T> {

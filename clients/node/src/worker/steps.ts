@@ -45,7 +45,12 @@ export class StepRunner {
       this.#guard.fail(`Step '${name}' needs a function. Pass the function without calling it: () => work().`);
     }
 
-    this.#saved ??= decodeSteps(this.#job);
+    try {
+      this.#saved ??= decodeSteps(this.#job);
+    } catch (error) {
+      this.#guard.waitForAnotherBuild(messageOf(error));
+    }
+
     if (this.#mustRun(name)) {
       // A job that cannot save, or must wait for capacity, finds out before its first step has had any effect.
       if (!this.#saved) await this.#save(new Map(), "", { isProgress: false });
@@ -147,8 +152,7 @@ export class StepRunner {
   async #finish({ name, isInWait, outcome }: RunningStep, value: unknown): Promise<void> {
     if (isInWait) this.#guard.fail(`Step '${name}' returned before its wait had ended. Await waitFor().`);
 
-    // A step that was asked to stop may have returned early.
-    this.#guard.check();
+    this.#guard.checkAfterStep();
     if (outcome && value === outcome) {
       this.#guard.fail(`Step '${name}' returned a WaitOutcome. Return what you need, such as a result.`);
     }
