@@ -92,6 +92,9 @@ internal sealed class JobGenerator(Application app)
     {
         var job = NewWithOptions(app.OneIn(4) ? app.Pick(Queues.Shared) : predecessorQueue, depth);
         job.Labels[Labels.Role] = role;
+
+        // With an inherited group, a bulk operation would select a job whose time of submission is unknown.
+        job.Labels[Labels.Group] = "follow-ups";
         return job;
     }
 
