@@ -74,6 +74,12 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
             Later attempts find the state in $SCHED_STATE_FILE, and the step in $SCHED_STEP. The work since the last
             save runs again. The worker makes the save, so this command needs no API token.
             """,
+        ["job signal"] = """
+              schedctl job signal order-17 approval '{"by": "anna"}'
+              schedctl job signal order-17 paid                            # the handler gets true
+
+            The job keeps the signal until its handler waits for it. The first signal with a name wins.
+            """,
         ["schedule log"] = """
               schedctl schedule log backup
               schedctl schedule log table orders --follow                  # find the schedule by keywords

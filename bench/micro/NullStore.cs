@@ -24,6 +24,10 @@ internal sealed class NullStore : IJobStore
     {
     }
 
+    public void Put(in ValueRecord record)
+    {
+    }
+
     public void Put(in SessionRecord record)
     {
     }

@@ -17,14 +17,12 @@ internal static class FamilyOutput
         [new("FAILED CHILD", MayBeCut: true), new("STATE"), new("ID"), new("ERROR", MayBeCut: true, MayBeBelow: true)];
 
     /// <summary>One line for each step.</summary>
-    public static string StepsOf(Job job)
-    {
-        var lines = job.Steps.TakeLast(MaxSteps)
-            .Select(static step => $"{PlainText.Line(step.Name)} ({FamilyDescriber.WordOf(step.State)})");
-        var omitted = job.Steps.Count - MaxSteps;
-        return string.Join(
-            '\n', omitted > 0 ? lines.Prepend($"{Count(omitted, "earlier step")} (see --output json)") : lines);
-    }
+    public static string StepsOf(Job job) => JoinLast(
+        [.. job.Steps.Select(static step => $"{step.Name} ({FamilyDescriber.WordOf(step.State)})")], "earlier step");
+
+    /// <summary>One line for each signal that the job has received.</summary>
+    public static string SignalsOf(Job job) =>
+        JoinLast([.. job.Signals.Select(static signal => signal.Name)], "earlier signal");
 
     public static void DescribeChildren(CommandContext context, Job job)
     {
@@ -77,6 +75,13 @@ internal static class FamilyOutput
             printer.Gap();
             printer.Rows(FailureColumns, rows);
         }
+    }
+
+    private static string JoinLast(string[] all, string omittedNoun)
+    {
+        var (lines, omitted) = (all.TakeLast(MaxSteps).Select(PlainText.Line), all.Length - MaxSteps);
+        return string.Join(
+            '\n', omitted > 0 ? lines.Prepend($"{Count(omitted, omittedNoun)} (see --output json)") : lines);
     }
 
     private static (string Name, string Value)[] NextSteps(CommandContext context, Job job)

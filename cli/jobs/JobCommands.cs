@@ -12,6 +12,7 @@ internal static class JobCommands
         GetCommand.New(globals, environment),
         LogCommand.New(globals, environment),
         SaveCommand.New(globals, environment),
+        SignalCommand.New(globals, environment),
         ListCommand.New(globals, environment),
         ErrorsCommand.New(globals, environment),
         TypesCommand.New(globals, environment),

@@ -84,7 +84,10 @@ internal static class JobOutput
         ("paused", PauseText.Lines(job.Proto.Pauses)),
         ("held by", job.Proto.HeldByOverride ? $"the override of key '{job.Key}'" : ""),
         ("behind", job.Behind),
-        ("waits for", string.Join('\n', job.WaitsFor.Select(Show))),
+        ("waits for", job.WaitsForSignal.Length > 0
+            ? $"signal {job.WaitsForSignal}"
+            : string.Join('\n', job.WaitsFor.Select(Show))),
+        ("signals", FamilyOutput.SignalsOf(job.Proto)),
         ("awaited by", string.Join('\n', job.AwaitedBy)),
         ("runbook", job.Request?.Runbook ?? ""),
         ("priority", Number(job.Priority)),

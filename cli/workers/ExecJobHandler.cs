@@ -84,15 +84,7 @@ internal sealed class ExecJobHandler(
     {
         try
         {
-            var result = ResultDirectory.Take(file, out var size);
-            if (size > JobResult.MaxResultBytes)
-            {
-                rules.Report(
-                    $"Job '{job.Id}': the result is {size} bytes and was truncated to {JobResult.MaxResultBytes}. "
-                    + "Store large results elsewhere and return a reference.");
-            }
-
-            return result;
+            return ResultDirectory.Take(file);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

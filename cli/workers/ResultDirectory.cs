@@ -22,10 +22,8 @@ internal sealed class ResultDirectory : IDisposable
 
     /// <summary>Reads and deletes a result file; null if it is missing or empty. Large files are truncated.</summary>
     /// <param name="file">The path that the command was given.</param>
-    /// <param name="size">The size of the file in bytes.</param>
-    public static byte[]? Take(string file, out long size)
+    public static byte[]? Take(string file)
     {
-        size = 0;
         if (!File.Exists(file))
         {
             return null;
@@ -34,7 +32,7 @@ internal sealed class ResultDirectory : IDisposable
         try
         {
             // The size is read first. A named pipe has none, and opening it would wait for a writer forever.
-            size = new FileInfo(File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file).Length;
+            var size = new FileInfo(File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file).Length;
             if (size == 0)
             {
                 return null;

@@ -181,6 +181,7 @@ internal sealed class WorkerCommands
         ShutdownGrace = rules.Grace + LastErrorLine,
         StopGrace = rules.Grace + LastErrorLine,
         Logger = logger,
+        ReadsSteps = false,
 
         // A command that survives SIGKILL is stuck in the kernel, and the next command would probably be, too.
         MaxLostSlots = 0,

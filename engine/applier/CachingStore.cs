@@ -67,6 +67,8 @@ internal sealed class CachingStore(IJobStore store, JobCache jobCache) : IJobSto
 
     public void Put(in AttemptRecord record) => _innerStore.Put(record);
 
+    public void Put(in ValueRecord record) => _innerStore.Put(record);
+
     public void Put(in SessionRecord record) => _innerStore.Put(record);
 
     public void Put(in OutcomePage record) => _innerStore.Put(record);

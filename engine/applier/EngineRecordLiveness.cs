@@ -40,6 +40,9 @@ public sealed class EngineRecordLiveness(EngineHost host) : IRecordLiveness
         return deleted;
     });
 
+    public bool[] AreValuesNeeded(ValueKey[] keys) =>
+        QueryEngine(engine => Array.ConvertAll(keys, engine.SavedStates.MustKeep));
+
     public bool IsRetained(in SessionRecord session)
     {
         var closedMs = session.ClosedMs;

@@ -66,8 +66,10 @@ public sealed partial class JobEngine : IDisposable
         AckHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
         LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, savedStates, transitions, lookup);
         SaveHandler = new SaveHandler(
-            entry, runs, queues, ready, batches, waits, savedStates, families, precedence, _admission, transitions,
-            lookup);
+            entry, runs, queues, ready, batches, waits, savedStates, families, claims, precedence, _admission,
+            transitions, lookup);
+        SignalHandler =
+            new SignalHandler(runs, queues, history, waits, savedStates, families, state.Answers, transitions);
         AttemptAnnotator = new AttemptAnnotator(reads, runs, history);
         ChildrenHandler =
             new ChildrenHandler(runs, queues, savedStates, families, claims, _admission, transitions, lookup);
@@ -83,7 +85,7 @@ public sealed partial class JobEngine : IDisposable
         Keys = new KeyQueries(runs, queues, ready, keySettings);
         Runs = new RunQueries(store, runs, lookup);
         History = new HistoryQueries(entry, history);
-        SavedStates = new SavedStateQueries(savedStates);
+        SavedStates = new SavedStateQueries(savedStates, SignalHandler);
         Families = new FamilyQueries(entry, runs, savedStates, families, lookup);
         Capacity = new CapacityQueries(claims, precedence, _admission);
         Sessions = new SessionQueries(entry, queues, skipped, leases);
@@ -165,6 +167,7 @@ public sealed partial class JobEngine : IDisposable
     internal GrantHandler GrantHandler { get; }
     internal AckHandler AckHandler { get; }
     internal SaveHandler SaveHandler { get; }
+    internal SignalHandler SignalHandler { get; }
     internal AttemptAnnotator AttemptAnnotator { get; }
 
     internal ChildrenHandler ChildrenHandler { get; }
@@ -275,8 +278,8 @@ public sealed partial class JobEngine : IDisposable
         RunLookup lookup, UniqueKeys uniqueKeys, RunTransitions transitions)
     {
         var undoHandler = new UndoHandler(
-            _applyContext, State.Runs, State.Batches, State.Waits, State.Pins, State.Families, lookup, uniqueKeys,
-            JobMutationHandler, transitions, State.Undo);
+            _applyContext, State.Runs, State.Batches, State.Waits, State.Pins, State.SavedStates, State.Families,
+            lookup, uniqueKeys, JobMutationHandler, transitions, State.Undo);
         return new BulkOperationHandler(
             _applyContext, State.Runs, State.Queues, State.Leases, State.History, State.Batches, lookup,
             JobMutationHandler, State.BulkOperations, State.Marks, State.Undo, undoHandler,
@@ -321,6 +324,11 @@ public sealed partial class JobEngine : IDisposable
         if (Rules.HasNamespaceHistories && !earlier.HasNamespaceHistories)
         {
             State.History.DivideAmongNamespaces();
+        }
+
+        if (Rules.StoresValues && !earlier.StoresValues)
+        {
+            State.StateReserve.WriteOffAll();
         }
 
         if (earlier == Rules.Rc1)

@@ -65,9 +65,7 @@ public static class Limits
     /// <summary>The default quota of schedules per namespace.</summary>
     public const int DefaultScheduleQuota = 100_000;
 
-    /// <summary>
-    /// Effectively unlimited: more than <see cref="MaxLiveJobs"/> payloads of <see cref="MaxPayloadBytes"/>.
-    /// </summary>
+    /// <summary>Effectively unlimited: 64 TiB.</summary>
     public const long MaxPayloadBytesPerNamespace = 1L << 46;
 
     /// <summary>The maximum number of unfinished jobs in a cluster.</summary>
@@ -205,13 +203,26 @@ public static class Limits
     /// </summary>
     public const int MaxFreeRateLimitedReturns = 100;
 
-    /// <summary>The maximum size of a job's saved state.</summary>
+    /// <summary>The maximum size of a step's value or cursor, and of a signal's value.</summary>
+    public const int MaxValueBytes = 256 * 1024;
+
+    /// <summary>The maximum total size of the values of a job's steps, and that of its signals.</summary>
+    public const int MaxValueBytesPerJob = 4 * 1024 * 1024;
+
+    /// <summary>The maximum number of steps per job, including sleeps and waits. Starting over resets it.</summary>
+    public const int MaxStepsPerJob = 1_000;
+
+    /// <summary>The maximum number of signals that a job keeps before it has waited for them.</summary>
+    public const int MaxEarlySignalsPerJob = 100;
+
+    /// <summary>The maximum size of the raw state that a shell or HTTP worker saves for a job.</summary>
     public const int MaxSavedStateBytes = 4_096;
 
     /// <summary>
-    /// The maximum number of jobs in a cluster that have saved state or children. One namespace can use half.
+    /// Below feature level 3, the maximum number of jobs in a cluster that have saved state or children. One namespace
+    /// can use half.
     /// </summary>
-    /// <remarks>Saved state is kept in memory, so this is up to 1 GB. A small leader lowers it.</remarks>
+    /// <remarks>Those levels keep saved state in memory, so this is up to 1 GB. A small leader lowers it.</remarks>
     public const int MaxSavedStates = 250_000;
 
     /// <summary>
@@ -235,6 +246,11 @@ public static class Limits
 
     /// <summary>The maximum number of levels of descendants below a family's root.</summary>
     public const int MaxFamilyDepth = 8;
+
+    /// <summary>
+    /// The maximum total size of the results that a group of children returns. Beyond it, each is cut to 4 KiB.
+    /// </summary>
+    public const int MaxResultBytesPerGroup = 64 * 1024 * 1024;
 
     /// <summary>How much of a child's error its parent receives.</summary>
     public const int MaxChildErrorBytes = 200;
@@ -274,10 +290,10 @@ public static class Limits
     /// <summary>The minimum length of a suspension. Shorter suspensions would flood the log.</summary>
     public const long MinSuspensionMs = 1_000;
 
-    /// <summary>The default timeout of a suspension.</summary>
+    /// <summary>The default timeout of a wait for jobs or batches.</summary>
     public const long DefaultSuspensionMs = 24 * 3_600_000L;
 
-    /// <summary>The maximum timeout of a suspension.</summary>
+    /// <summary>The maximum timeout of a wait for jobs or batches.</summary>
     public const long MaxSuspensionMs = 30 * 24 * 3_600_000L;
 
     /// <summary>The bytes that each awaited job or batch counts toward its namespace's byte quota.</summary>
@@ -556,10 +572,19 @@ public static class Limits
     public const int MaxErrorBytes = 5 * 1_024;
 
     /// <summary>The maximum size of a job's result.</summary>
-    public const int MaxResultBytes = 4_096;
+    public const int MaxResultBytes = 256 * 1024;
+
+    /// <summary>
+    /// How much of a result its job's outcome holds, and so what remains of a result that is too large. Below feature
+    /// level 3, it is the maximum size of a result.
+    /// </summary>
+    public const int MaxInlineResultBytes = 4_096;
 
     /// <summary>The maximum size of a job's payload.</summary>
-    public const int MaxPayloadBytes = 64 * 1024;
+    public const int MaxPayloadBytes = 256 * 1024;
+
+    /// <summary>The maximum size of a job's payload below feature level 3.</summary>
+    public const int MaxLevel2PayloadBytes = 64 * 1024;
 
     /// <summary>The maximum number of jobs in one submit request.</summary>
     public const int MaxJobsPerSubmit = 1_000;

@@ -124,6 +124,7 @@ internal sealed partial class FollowUpSubmitter(
             engine.Namespaces.GetName(job.NamespaceId), engine.HashKey, engine.EpochUnixMs,
             pending.IsForBatch ? engine.Batches.Find(pending.ParentSeq) : null));
         var outcome = batch is { BelongsToScheduleRun: false } ? default : await reader.ReadOutcomeAsync(job.Seq);
+        outcome = outcome with { ResultOrError = await reader.ReadResultAsync(outcome) };
         var (parent, parentQueue) = batch switch
         {
             null => (job.Spec, host.Read(engine => engine.Queues.GetView(outcome.QueueId).Name)),

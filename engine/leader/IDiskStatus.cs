@@ -22,4 +22,7 @@ public interface IDiskStatus
     /// then proposes AdvanceTime every two seconds.
     /// </summary>
     bool NeedsCheckpoint { get; }
+
+    /// <summary>Whether a namespace gets no new leases, because its jobs' results are filling the disks.</summary>
+    bool StopsLeases(string ns) => false;
 }

@@ -12,6 +12,7 @@ public sealed class InMemoryRecordTables
     public Dictionary<NameKey, object> Names { get; } = [];
     public Dictionary<long, object> Outcomes { get; } = [];
     public Dictionary<FencingToken, object> Attempts { get; } = [];
+    public Dictionary<ValueKey, object> Values { get; } = [];
 
     public void ReadNames(ReadOnlySpan<NameKey> keys, Span<NameRecord> found) => Read(Names, keys, found);
 
@@ -21,6 +22,8 @@ public sealed class InMemoryRecordTables
 
     public void ReadAttempts(ReadOnlySpan<FencingToken> tokens, Span<AttemptRecord> found) =>
         Read(Attempts, tokens, found);
+
+    public void ReadValues(ReadOnlySpan<ValueKey> keys, Span<ValueRecord> found) => Read(Values, keys, found);
 
     private static void Read<TKey, TRecord>(
         Dictionary<TKey, object> records, ReadOnlySpan<TKey> keys, Span<TRecord> found)

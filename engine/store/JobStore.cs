@@ -140,6 +140,12 @@ public sealed partial class JobStore : IJobStore, IDisposable
         Put(RecordKey.OfAttempt(record.Token), AttemptRecordLayout.Write(record, value));
     }
 
+    public void Put(in ValueRecord record)
+    {
+        var value = GetEncodeBuffer(ValueRecordLayout.LengthMax(record));
+        Put(RecordKey.OfValue(record.Key), ValueRecordLayout.Write(record, value));
+    }
+
     public void Put(in SessionRecord record)
     {
         var value = GetEncodeBuffer(SessionRecordLayout.LengthMax(record));

@@ -35,6 +35,9 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
     // The block and series records in the scanned range. For duplicate keys, the newer record wins.
     private readonly Dictionary<RecordKey, SharedRecord> _blocksByKey = [];
 
+    // The size of the newest value record with each key.
+    private readonly Dictionary<ValueKey, int> _valueBytesByKey = [];
+
     // Final outcomes found by the scan, keyed by run. Only a deletion can supersede them, so few need to be reread from
     // the store. A dead or cancelled job may have run again, and has then a newer outcome.
     private readonly Dictionary<long, OutcomeRecord> _finalOutcomesByRun = [];
@@ -90,6 +93,7 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
         }
 
         MarkObsoleteSuccesses();
+        MarkObsoleteValues();
         foreach (var (key, record) in _blocksByKey)
         {
             MarkObsolete(key, record);
@@ -111,6 +115,25 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
             ObsoleteRecords.NonRunKeys.Add(key);
             JobsToExtractFromBlocks.AddRange(live);
             LiveBytes -= freedBytes;
+        }
+    }
+
+    // States, steps and signals end before their run's other records. So does the large result of a deleted job.
+    private void MarkObsoleteValues()
+    {
+        foreach (var keys in _valueBytesByKey.Keys.Chunk(RunsPerBatch))
+        {
+            var saved = Array.FindAll(keys, static key => key.Kind != ValueKind.Result);
+            var results = Array.FindAll(
+                keys, key => key.Kind == ValueKind.Result && !ObsoleteRecords.RunSeqs.Contains(key.RunSeq));
+            var (areNeeded, outcomes) = (liveness.AreValuesNeeded(saved), new OutcomeRecord[results.Length]);
+            reader.ReadOutcomes(Array.ConvertAll(results, static key => key.RunSeq), outcomes);
+            var deleted = results.Where((_, i) => outcomes[i].IsDeleted);
+            foreach (var key in saved.Where((_, i) => !areNeeded[i]).Concat(deleted))
+            {
+                ObsoleteRecords.NonRunKeys.Add(RecordKey.OfValue(key));
+                LiveBytes -= _valueBytesByKey[key];
+            }
         }
     }
 
@@ -183,6 +206,12 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
             // This record is still retained, so keep its key even if an older, expired record with the same key was
             // marked obsolete.
             ObsoleteRecords.NonRunKeys.Remove(key);
+        }
+
+        if (key.IsValue)
+        {
+            LiveBytes -= _valueBytesByKey.GetValueOrDefault(key.Value);
+            _valueBytesByKey[key.Value] = bytes;
         }
 
         if (key.IsSuccesses && SuccessRecordLayout.TryRead(key, value, out var successes))

@@ -1,4 +1,5 @@
 using FASTER.core;
+using Sched.Engine;
 using Sched.Wire.Format;
 
 namespace Sched.Store;
@@ -8,7 +9,7 @@ namespace Sched.Store;
 /// it.
 /// </summary>
 /// <param name="RunSeqs">Runs whose records are all obsolete.</param>
-/// <param name="NonRunKeys">Obsolete records that do not belong to a single run.</param>
+/// <param name="NonRunKeys">The other obsolete records.</param>
 internal readonly record struct ObsoleteRecords(HashSet<long> RunSeqs, HashSet<RecordKey> NonRunKeys)
     : ICompactionFunctions<RecordKey, SpanByte>
 {
@@ -17,6 +18,7 @@ internal readonly record struct ObsoleteRecords(HashSet<long> RunSeqs, HashSet<R
         key.IsJob || key.IsOutcome ? key.Seq
         : key.IsName ? NameRecordLayout.SeqOf(value)
         : key.IsAttempt ? AttemptRecordLayout.SeqOf(value)
+        : key is { IsValue: true, Value.Kind: ValueKind.Result } ? key.Value.RunSeq
         : 0;
 
     public bool IsDeleted(ref RecordKey key, ref SpanByte value) =>

@@ -369,6 +369,9 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
         _firingByKind.Values.Select(static raised => raised.SubmitRejection)
             .FirstOrDefault(static rejection => rejection is not null);
 
+    /// <summary>Whether this kind of alert is firing, and rejects submissions.</summary>
+    public bool IsRejecting(string kind) => _firingByKind.GetValueOrDefault(kind)?.SubmitRejection is not null;
+
     /// <summary>True if this node's data is known to be corrupt, so that it must not be copied from here.</summary>
     public bool HasCorruption => IsFiring(FileCorrupt) || IsFiring(RecordCorrupt);
 

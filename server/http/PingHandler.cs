@@ -20,7 +20,7 @@ internal sealed class PingHandler(
     private const string WorkerServicePrefix = "/sched.v1.WorkerService/";
     private const int MaxExitCode = 255;
 
-    private const int MaxOutputBytes = Engine.Limits.MaxResultBytes;
+    private const int MaxOutputBytes = Engine.Limits.MaxInlineResultBytes;
 
     /// <param name="context">The request.</param>
     /// <param name="target">The path after <see cref="PingQueue.Path"/>: the secret and the job's status.</param>

@@ -181,9 +181,8 @@ internal sealed class JobLookup(Replica node)
         return name.JobSeq == 0 ? default : await node.RecordReader.ReadJobAsync(name.JobSeq);
     }
 
-    // Finds a job with its run or, once finished, its outcome. Returns null if it is missing or not visible to the
-    // caller.
-    private async Task<(JobRecord Job, RunView Run, OutcomeRecord End)?> FindJobWithStateAsync(
+    /// <summary>Finds a job with its run or its outcome; null if it is missing or not visible to the caller.</summary>
+    public async Task<(JobRecord Job, RunView Run, OutcomeRecord End)?> FindJobWithStateAsync(
         string ns, string id, Caller caller)
     {
         var job = await FindRecordAsync(ns, id);

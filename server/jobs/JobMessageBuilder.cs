@@ -136,6 +136,12 @@ internal sealed class JobMessageBuilder(Replica node)
         }
 
         var message = MapFinishedJob(node, mapper, job, GetQueueName(outcome.QueueId), outcome);
+        if (message.ResultTruncated)
+        {
+            (message.Result, message.ResultTruncated) =
+                StoredResult.Decode(await node.RecordReader.ReadResultAsync(outcome));
+        }
+
         (message.Worker, message.WorkerVersion) = await FindWorkerAsync(node, outcome.Session);
         _originReader.AddOriginDetails(message, in job, outcome.QueueId);
         message.FollowedBy = _originReader.GetFollowUpId(in job, in outcome);

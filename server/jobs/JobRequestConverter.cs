@@ -51,6 +51,11 @@ internal sealed class JobRequestConverter(
             return error;
         }
 
+        if (CheckPayloadBytesAtLevel(GetTotalPayloadBytes(job), featureLevel) is { } notEnabled)
+        {
+            return notEnabled;
+        }
+
         if ((FindTooDistantDueField(job.OnSuccess, "on_success") ?? FindTooDistantDueField(job.OnDead, "on_dead"))
             is { } lateField)
         {
@@ -91,6 +96,15 @@ internal sealed class JobRequestConverter(
                 OnDead = EncodeFollowUpTemplate(job.OnDead, inheritsAttempts: false),
             },
         };
+
+    /// <summary>Rejects payloads that the nodes of an earlier release would not accept.</summary>
+    public static ApiError? CheckPayloadBytesAtLevel(int bytes, int featureLevel) =>
+        bytes > Limits.MaxLevel2PayloadBytes && featureLevel < FeatureLevels.Version1Rc3
+            ? ApiErrors.FeatureNotEnabled(
+                $"A payload of {bytes} bytes needs feature level {FeatureLevels.Version1Rc3}; until then the limit is "
+                    + $"{Limits.MaxLevel2PayloadBytes}.",
+                FeatureLevels.Version1Rc3)
+            : null;
 
     /// <summary>Whether the job or any of its follow-ups has a retry policy.</summary>
     public static bool HasRetryPolicy(WireSpec? job) =>

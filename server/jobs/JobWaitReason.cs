@@ -91,14 +91,17 @@ internal sealed class JobWaitReason(Replica node)
         return reason.ExplainBlockedQueue(in blocker, limits.WholeQueue)
             ?? reason.ExplainBlockedKey(key, in blocker)
             ?? ExplainUnreadableState(job, seq, queue)
+            ?? (node.Status.RejectedNamespaces.GetValueOrDefault(job.Namespace) is { StopsLeases: true } full
+                ? $"No job of the namespace starts, because their results fill the disks. {full.Error.Message}"
+                : null)
             ?? ExplainWorkerWait(job, seq, queue, reason);
     }
 
     private string? ExplainUnreadableState(Job job, long seq, uint queue) =>
-        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { HasStateOrGroups: true }
+        node.Host.Read(engine => engine.SavedStates.Find(seq)) is { HasStateOrGroups: true } row
         && node.Runtime.Workers.ListQueueWorkers(queue, MaxWorkersExamined) is { Count: > 0 } workers
-        && workers.All(static worker => worker is { HasReportedToLeader: true, ReadsSavedState: false })
-            ? $"It has saved state or children, which no worker on queue '{job.Spec.Queue}' can read. "
+        && workers.All(worker => worker.HasReportedToLeader && !worker.Capabilities.HasFlag(row.RequiredCapabilities))
+            ? $"It has steps, saved state or children, which no worker on queue '{job.Spec.Queue}' can read. "
                 + "Upgrade the workers."
             : null;
 

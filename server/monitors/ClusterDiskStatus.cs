@@ -17,4 +17,6 @@ internal sealed class ClusterDiskStatus(NodeStatus status, StoreCompactor trimme
 
     public bool NeedsCheckpoint => trimmer.NeedsCheckpoint
         || peers.PeerLinks.Any(static link => link is { IsReachable: true, LastReport.NeedsCheckpoint: true });
+
+    public bool StopsLeases(string ns) => status.RejectedNamespaces.GetValueOrDefault(ns) is { StopsLeases: true };
 }

@@ -24,7 +24,10 @@ internal static class NamespaceMargins
             let margin = (account.DiskBytes * marginPerByte) + (DiskBytesToFinishJob * account.LiveJobCount)
             where margin > 0 && freeBytes < margin
             let error = ApiErrors.NamespaceFillsDisk(account.Name, account.DiskBytes)
-            select (account.Name, new NamespaceRejection(error, StopsDerivedWork: freeBytes < margin / 2));
+            select (account.Name, new NamespaceRejection(error, StopsDerivedWork: freeBytes < margin / 2)
+            {
+                StopsLeases = freeBytes < margin / 2 && account.LargeResultBytes > margin / 4,
+            });
     }
 
     /// <summary>

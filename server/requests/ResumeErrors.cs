@@ -4,7 +4,7 @@ using Sched.V1;
 
 namespace Sched.Server.Requests;
 
-/// <summary>The errors of saves, suspensions, dependents and groups of children.</summary>
+/// <summary>The errors of saves, signals, suspensions, dependents and groups of children.</summary>
 internal static class ResumeErrors
 {
     /// <summary>Returns null for a code of another feature.</summary>
@@ -30,14 +30,41 @@ internal static class ResumeErrors
                 + "again. Submit it with AT_LEAST_ONCE delivery and max_attempts of at least 2."),
         ResultCode.TooManySuspensions => LimitReached(
             "suspensions",
-            $"The job has reached the limit of {Limits.MaxSuspensionsPerJob:N0} suspensions. Wait for more jobs each "
-                + "time, or continue in a new job."),
+            $"The job has reached the limit of {Limits.MaxSuspensionsPerJob:N0} suspensions. Sleep or wait less "
+                + "often, or continue in a new job."),
         ResultCode.GroupNotFound => GroupNotFinished(what),
         ResultCode.ChildrenChanged => ChildrenChanged(what),
         ResultCode.FamilyTooLarge => FamilyTooLarge(what, "children", "a limit. Submit fewer children."),
         ResultCode.TooManyWaitReferences => TooManyWaitReferences(Limits.MaxWaitReferences),
+        ResultCode.StepsTooLarge => StepsTooLarge(
+            "steps",
+            $"A job can have {Limits.MaxStepsPerJob:N0} steps, and their values 4 MiB together. Store large data "
+                + "elsewhere and return a reference, or use a cursor or children. Then requeue the job."),
         _ => null,
     };
+
+    /// <summary>Returns null for a code that is not particular to signals.</summary>
+    public static ApiError? FromSignalResult(ResultCode code, string id, string name) => code switch
+    {
+        ResultCode.AlreadySignalled => SignalTooLate(
+            id, "signalled", $"Job '{id}' has already received the signal '{name}' with another value, which counts."),
+        ResultCode.SignalTimedOut => SignalTooLate(
+            id, "timed_out", $"Job '{id}' has gone on without the signal '{name}', because its wait timed out."),
+        ResultCode.AlreadyFinished => SignalTooLate(
+            id, "finished",
+            $"Job '{id}' has finished or was cancelled, and has not taken this signal '{name}' in the last hour."),
+        ResultCode.TooManySignals => new(
+            StatusCode.FailedPrecondition, ErrorReason.TooManySignals,
+            $"Job '{id}' cannot keep the signal '{name}'. A job can have {Limits.MaxEarlySignalsPerJob} signals that "
+                + "it has not waited for yet, and all its signals 4 MiB together. Send fewer or smaller signals.",
+            ("limit", "signals")),
+        _ => null,
+    };
+
+    public static ApiError StepsTooLargeForLevel() => StepsTooLarge(
+        "saved_state",
+        $"Until the upgrade is finalized, the names and values of a job's steps share {Limits.MaxSavedStateBytes} "
+            + "bytes. Run 'schedctl cluster finalize', and requeue the job.");
 
     public static ApiError TooManyWaitReferences(long maxInCluster) => LimitReached(
         "wait_references",
@@ -82,6 +109,12 @@ internal static class ResumeErrors
 
     public static ApiError Cycle(string message) =>
         new(StatusCode.FailedPrecondition, ErrorReason.DependencyCycle, message);
+
+    private static ApiError StepsTooLarge(string limit, string message) =>
+        new(StatusCode.FailedPrecondition, ErrorReason.StepsTooLarge, message, ("limit", limit));
+
+    private static ApiError SignalTooLate(string id, string cause, string message) =>
+        new(StatusCode.FailedPrecondition, ErrorReason.SignalTooLate, message, ("id", id), ("cause", cause));
 
     private static ApiError LimitReached(string limit, string message) =>
         new(StatusCode.ResourceExhausted, ErrorReason.LimitReached, message, ("limit", limit));

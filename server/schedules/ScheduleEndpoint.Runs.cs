@@ -77,7 +77,7 @@ internal sealed partial class ScheduleEndpoint
     }
 
     // Whoever chooses the payload submits a job, and needs the roles for that.
-    private static Engine.JobSpec OverridePayload(Engine.JobSpec job, byte[] input, Caller caller, string ns)
+    private Engine.JobSpec OverridePayload(Engine.JobSpec job, byte[] input, Caller caller, string ns)
     {
         ThrowIf(caller.Principal.HasRole(Role.Submit, ns)
             ? caller.CheckCommandRole(ShellJobDetector.HasCommand(job), ns)
@@ -87,6 +87,7 @@ internal sealed partial class ScheduleEndpoint
         var bytes = JobRequestConverter.GetTotalPayloadBytes(JobMapper.ToSpecMessage(job, ""))
             - body.Payload.Length + payload.Length;
         ThrowIf(bytes > FieldRanges.JobSpec.PayloadLength.Max ? PayloadTooLarge("payload", bytes) : null);
+        ThrowIf(JobRequestConverter.CheckPayloadBytesAtLevel(bytes, node.FeatureLevel));
         var output = new ArrayBufferWriter<byte>();
         (body with { Payload = payload }).Write(output);
         return job with { Body = output.WrittenMemory };

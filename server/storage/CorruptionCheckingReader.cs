@@ -27,6 +27,8 @@ internal sealed class CorruptionCheckingReader(
     public Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) =>
         ReadManyAsync(seqs, store.ReadOutcomesAsync, ReadOutcomeAsync, static end => end.Seq, IsOutcomeRecordRequired);
 
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => ReportIfCorruptAsync(ReadOrThrowIfLostAsync(keys));
+
     // Returns null on corruption, so that the caller falls back to ReadJobsAsync.
     public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) =>
         DefaultIfCorruptAsync(store.ReadBlockSlicesAsync(seqs));
@@ -73,6 +75,15 @@ internal sealed class CorruptionCheckingReader(
         return IsMissing() ? throw missing(seq) : record;
 
         bool IsMissing() => seqOf(record) == 0 && host.Read(engine => needs(engine, seq));
+    }
+
+    // A value is written before the engine shows its key, so a read cannot be too early.
+    private async Task<ValueRecord[]> ReadOrThrowIfLostAsync(ValueKey[] keys)
+    {
+        var values = await store.ReadValuesAsync(keys);
+        var lost = keys.Where((key, i) => values[i].Key == default && key.Kind != ValueKind.Result)
+            .FirstOrDefault(key => host.Read(engine => engine.SavedStates.MustKeep(key)));
+        return lost == default ? values : throw CorruptRecordException.ForMissingValue(lost);
     }
 
     private async Task<T[]> ReadManyAsync<T>(

@@ -71,6 +71,13 @@ internal sealed class StoreReaders(StoreCheckpointPart part) : IRecordReader, ID
         return found;
     });
 
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => WithPooledReaderAsync(reader =>
+    {
+        var found = new ValueRecord[keys.Length];
+        reader.ReadValues(keys, found);
+        return found;
+    });
+
     public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) => WithPooledReaderAsync(reader =>
     {
         var found = new OutcomePage[pages.Length];

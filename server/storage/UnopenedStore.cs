@@ -15,6 +15,8 @@ internal sealed class UnopenedStore : IJobStore
 
     public void Put(in AttemptRecord record) => throw new InvalidOperationException(NotOpenMessage);
 
+    public void Put(in ValueRecord record) => throw new InvalidOperationException(NotOpenMessage);
+
     public void Put(in SessionRecord record) => throw new InvalidOperationException(NotOpenMessage);
 
     public void Put(in OutcomePage record) => throw new InvalidOperationException(NotOpenMessage);

@@ -119,6 +119,7 @@ internal static class LeaseMessageWriter
             output.Write(Lease.StepFieldNumber, saved.Step);
             output.Write(Lease.WaitTimedOutFieldNumber, delivered.HasWaitTimedOut ? 1 : 0);
             output.Write(Lease.SaveNumberFieldNumber, delivered.SaveNumber);
+            output.Write(Lease.HasSavedFieldNumber, 1);
         }
     }
 

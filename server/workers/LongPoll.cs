@@ -227,6 +227,7 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
             Step = delivered.SavedState?.Step ?? "",
             WaitTimedOut = delivered.HasWaitTimedOut,
             SaveNumber = delivered.SaveNumber,
+            HasSaved = delivered.SavedState is not null,
         };
         (leased.ParentResult, leased.ParentResultTruncated) = StoredResult.Decode(body.PredecessorResult);
         foreach (var (name, value) in body.Headers)

@@ -83,7 +83,7 @@ internal sealed class PollingAcks(Replica node, Caller caller, IReadOnlyList<Ack
     private async Task<ResultCode[]> ReportOutcomesAsync(SessionId session, ValidAck[] acks)
     {
         var block = new AckBlock { Items = { acks.Select(static ack => ToAckItem(ack.Request, ack.Lease)) } };
-        var items = WorkerMapper.ToAckItems(block, static _ => null);
+        var items = WorkerMapper.ToAckItems(block, static _ => null, node.FeatureLevel >= FeatureLevels.Version1Rc3);
         var codes = await node.Runtime.Workers.AckLeasesAsync(session, items);
         node.ReleasedJobs.RecordAcks(items.Where((_, i) => codes[i] == ResultCode.Done));
         return codes;

@@ -38,6 +38,10 @@ internal abstract class StreamingWorkerService
 
     public abstract Task<SaveStateResponse> SaveState(SaveStateRequest request, ServerCallContext context);
 
+    public abstract Task<SaveStepResponse> SaveStep(SaveStepRequest request, ServerCallContext context);
+
+    public abstract Task<ListStepsResponse> ListSteps(ListStepsRequest request, ServerCallContext context);
+
     public abstract Task<ListAwaitedResponse> ListAwaited(ListAwaitedRequest request, ServerCallContext context);
 
     public abstract Task<RunChildrenResponse> RunChildren(RunChildrenRequest request, ServerCallContext context);
@@ -78,6 +82,10 @@ internal abstract class StreamingWorkerService
             binder, nameof(AckLeases), service is null ? null : service.AckLeases);
         AddUnaryMethod<SaveStateRequest, SaveStateResponse>(
             binder, nameof(SaveState), service is null ? null : service.SaveState);
+        AddUnaryMethod<SaveStepRequest, SaveStepResponse>(
+            binder, nameof(SaveStep), service is null ? null : service.SaveStep);
+        AddUnaryMethod<ListStepsRequest, ListStepsResponse>(
+            binder, nameof(ListSteps), service is null ? null : service.ListSteps);
         AddUnaryMethod<ListAwaitedRequest, ListAwaitedResponse>(
             binder, nameof(ListAwaited), service is null ? null : service.ListAwaited);
         AddUnaryMethod<RunChildrenRequest, RunChildrenResponse>(

@@ -64,6 +64,9 @@ internal sealed partial class WorkerConnection(
     private long _helloArrivedAt;
     private bool _supportsColumnarLeases;
     private bool _supportsKeyColumn;
+
+    // Other workers cut their results to one byte over 4 KiB, which would then look complete.
+    private bool _sendsLargeResults;
     private long _pendingRequestBytes;
     private long _unreadResponseBytes;
     private int _pendingAckCount;
@@ -154,6 +157,7 @@ internal sealed partial class WorkerConnection(
         ApiErrors.ThrowIf(AuthorizeHello(hello));
         _caller = _caller with { Namespace = hello.Namespace };
         _supportsColumnarLeases = hello.ReadsColumns;
+        _sendsLargeResults = hello.Capabilities.Contains(WorkerMapper.LargeResultsCapability);
         _supportsKeyColumn = hello.Capabilities.Contains(WorkerMapper.KeyColumnCapability);
 
         // During an election, wait for the result. That is faster than having the worker try the other nodes.
@@ -501,7 +505,9 @@ internal sealed partial class WorkerConnection(
     private async Task HandleAckAsync(SessionConnection session, AckBlock ack, long bytes)
     {
         ApiErrors.ThrowIf(WorkerMapper.Validate(ack));
-        var items = WorkerMapper.ToAckItems(ack, node.Runtime.Workers.FindSessionNumber);
+        var items = WorkerMapper.ToAckItems(
+            ack, node.Runtime.Workers.FindSessionNumber,
+            _sendsLargeResults && node.Runtime.FeatureLevel >= FeatureLevels.Version1Rc3);
         var outcome = await session.AckAsync(
             new FencingToken((long)ack.FirstToken), ack.Count, ack.Succeeded.Memory, items, ack.MeanRunUs);
         var rejected = outcome.RejectedTokens.Select(static each => each.Token).ToHashSet();

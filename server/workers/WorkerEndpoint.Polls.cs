@@ -31,7 +31,7 @@ internal sealed partial class WorkerEndpoint
         {
             NewSessionId = id,
             IsPolling = true,
-            ReadsSavedState = request.Capabilities.Contains(WorkerMapper.SavedStateCapability),
+            Capabilities = WorkerMapper.ToCapabilities(request.Capabilities),
             DeclaredSlotCount = request.HasSlots ? request.Slots : null,
             IsSinglePoll = id is null || request.Once,
         };

@@ -20,7 +20,19 @@ internal sealed partial class WorkerEndpoint
             }
 
             ApiErrors.ThrowIf(node.AuthorizeSession(lease.Session, caller.Principal));
-            return await SaveAuthorizedStateAsync(request, lease, caller, context.CancellationToken);
+            var save = new Engine.SaveState(ToLeaseRef(lease), request.Number, request.State.Memory, request.Step)
+            {
+                WithoutProgress = request.WithoutProgress,
+            };
+            var result = _stepGate.IsMemoryShort(lease.JobSeq) && HasStepRecords
+                ? await DeferAsync(lease, caller)
+                : (await SaveAsync(save, request.Wait, lease, caller, context.CancellationToken)).Result;
+            return new SaveStateResponse
+            {
+                Cancelling = result.ReturnValue == 1,
+                Duplicate = result.Code == ResultCode.Duplicate,
+                WaitsForCapacity = result.Code == ResultCode.WaitsForCapacity,
+            };
         });
     }
 
@@ -36,19 +48,18 @@ internal sealed partial class WorkerEndpoint
         });
     }
 
-    private async Task<SaveStateResponse> SaveAuthorizedStateAsync(
-        SaveStateRequest request, LeaseHandle lease, Caller caller, CancellationToken token)
+    private static LeaseRef ToLeaseRef(LeaseHandle lease) => new(0, lease.JobSeq, lease.Token);
+
+    // A closed session has no namespace. The engine then reports a lost lease or a repeated suspension.
+    private string GetNamespace(LeaseHandle lease) =>
+        node.GetSessionQueues(lease.Session) is [var first, ..] ? first.Space : "";
+
+    private async Task<(Result Result, bool HasEndedLease)> SaveAsync(
+        SaveCommand save, V1.Suspension? wait, LeaseHandle lease, Caller caller, CancellationToken token)
     {
-        // A closed session has no namespace. The engine then reports a lost lease or a repeated suspension.
-        var ns = node.GetSessionQueues(lease.Session) is [var first, ..] ? first.Space : "";
+        var ns = GetNamespace(lease);
         var resolver = new TargetResolver(node, ns, caller);
-        var save = new Engine.SaveState(
-            new LeaseRef(0, lease.JobSeq, lease.Token), request.Number, request.State.Memory, request.Step)
-        {
-            WithoutProgress = request.WithoutProgress,
-            ResumeLimits = node.ResumeLimiter.Limits,
-        };
-        var names = request.Wait is null ? null : new TargetNames(request.Wait.Jobs, request.Wait.Batches);
+        var names = wait is null ? null : new TargetNames(wait.Jobs, wait.Batches);
         if (names is not null)
         {
             await resolver.LookUpAsync(ns.Length == 0 ? [] : [names]);
@@ -59,35 +70,41 @@ internal sealed partial class WorkerEndpoint
                 throw ResumeErrors.SuspensionCycle().ToException();
             }
 
-            save = save with
-            {
-                Suspension = new Engine.Suspension(targets, ResumeRequests.GetTimeoutMs(request.Wait!)),
-            };
+            save = save with { Suspension = new Engine.Suspension(targets, ResumeRequests.GetTimeoutMs(wait!)) };
         }
 
+        save = save with { ResumeLimits = node.ResumeLimiter.Limits };
         var result = await caller.Seat.WaitWithoutSeatAsync(node.Runtime.Workers.SaveStateAsync(lease.Session, save));
         var code = result.Code == ResultCode.Duplicate && names is null ? CheckDuplicate(save) : result.Code;
+        ApiErrors.ThrowIf(code switch
+        {
+            ResultCode.InvalidState => ResumeErrors.StaleSave(save.Number),
+            ResultCode.WaitCycle => ResumeErrors.SuspensionCycle(),
+            _ => await resolver.ExplainAsync(code, names),
+        });
+        await ThrowIfRejectedAsync(code, lease, caller, ns);
+        return (result, save.EndsLease(code));
+    }
+
+    private async Task<Result> DeferAsync(LeaseHandle lease, Caller caller)
+    {
+        var result = await caller.Seat.WaitWithoutSeatAsync(
+            node.Runtime.Workers.DeferAsync(lease.Session, ToLeaseRef(lease)));
+        await ThrowIfRejectedAsync(result.Code, lease, caller, GetNamespace(lease));
+        return result;
+    }
+
+    private async Task ThrowIfRejectedAsync(ResultCode code, LeaseHandle lease, Caller caller, string ns)
+    {
         await ThrowIfFailedAsync(
             caller.Seat,
             code is ResultCode.LeaseLost or ResultCode.LeaseNotOwned ? ResultCode.LeaseLost : ResultCode.Done,
             $"{lease.Token.Value}");
-        ApiErrors.ThrowIf(code switch
-        {
-            ResultCode.InvalidState => ResumeErrors.StaleSave(request.Number),
-            ResultCode.WaitCycle => ResumeErrors.SuspensionCycle(),
-            _ => await resolver.ExplainAsync(code, names)
-                ?? node.CreateNamespaceErrors(ns).FromResultCode(code, "lease", queue: ""),
-        });
-        return new SaveStateResponse
-        {
-            Cancelling = result.ReturnValue == 1,
-            Duplicate = code == ResultCode.Duplicate,
-            WaitsForCapacity = code == ResultCode.WaitsForCapacity,
-        };
+        ApiErrors.ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(code, "lease", queue: ""));
     }
 
     // The engine also reports a lower number as a duplicate, but the worker must not take such a save as stored.
-    private ResultCode CheckDuplicate(Engine.SaveState save) =>
+    private ResultCode CheckDuplicate(SaveCommand save) =>
         node.Host.Read(engine => engine.SavedStates.Find(save.Lease.Seq)) is { } last
         && last.SaveToken == save.Lease.Token
             ? last.SaveNumber == save.Number ? ResultCode.Duplicate : ResultCode.InvalidState

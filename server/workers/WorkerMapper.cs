@@ -13,7 +13,7 @@ namespace Sched.Server.Workers;
 /// <summary>Validates worker messages and converts them for the leader runtime.</summary>
 internal static class WorkerMapper
 {
-    public const string SavedStateCapability = "saved_state";
+    public const string LargeResultsCapability = "large_results";
     public const string KeyColumnCapability = "key_column";
 
     private const int MaxItemsPerMessage = Limits.MaxLeasesPerSession;
@@ -83,8 +83,13 @@ internal static class WorkerMapper
     {
         JobTypes = [.. hello.JobTypes],
         HasStrictQueueOrder = hello.StrictQueueOrder,
-        ReadsSavedState = hello.Capabilities.Contains(SavedStateCapability),
+        Capabilities = ToCapabilities(hello.Capabilities),
     };
+
+    public static WorkerCapabilities ToCapabilities(ICollection<string> names) =>
+        names.Contains("steps") ? WorkerCapabilities.SavedState | WorkerCapabilities.Steps
+        : names.Contains("saved_state") ? WorkerCapabilities.SavedState
+        : WorkerCapabilities.None;
 
     public static ApiError? Validate(Credit credit)
     {
@@ -172,7 +177,8 @@ internal static class WorkerMapper
     /// Resolves a session ID to its internal number; returns null for an unknown session, whose lease is then treated
     /// as nonexistent.
     /// </param>
-    public static AckItem[] ToAckItems(AckBlock ack, Func<string, uint?> numberOf)
+    /// <param name="keepsLargeResults">See <see cref="StoredResult.Encode"/>.</param>
+    public static AckItem[] ToAckItems(AckBlock ack, Func<string, uint?> numberOf, bool keepsLargeResults = true)
     {
         var items = new AckItem[ack.Items.Count];
         for (var i = 0; i < items.Length; i++)
@@ -181,7 +187,8 @@ internal static class WorkerMapper
             var session = item.Session.Length == 0 ? 0 : numberOf(item.Session);
             var run = session is null ? 0 : item.JobSeq;
             items[i] = new AckItem(
-                run, new FencingToken(item.FencingToken), (AckType)item.Kind, EncodeResultOrError(item))
+                run, new FencingToken(item.FencingToken), (AckType)item.Kind,
+                EncodeResultOrError(item, keepsLargeResults))
             {
                 DelayMs = IsRateLimited(item)
                     ? Math.Clamp(item.DelayMs, Limits.MinHandlerPauseMs, Limits.MaxHandlerPauseMs)
@@ -237,7 +244,8 @@ internal static class WorkerMapper
         item.Kind is AckKind.AckKeyRateLimited or AckKind.AckQueueRateLimited;
 
     // An oversized result is truncated instead of rejected, because the job has already succeeded.
-    private static ReadOnlyMemory<byte> EncodeResultOrError(V1.AckItem item) => item.Kind == AckKind.AckSuccess
-        ? StoredResult.Encode(item.Result.Memory)
-        : Encoding.UTF8.GetBytes(ErrorText.Truncate(item.Error));
+    private static ReadOnlyMemory<byte> EncodeResultOrError(V1.AckItem item, bool keepsLargeResults) =>
+        item.Kind == AckKind.AckSuccess
+            ? StoredResult.Encode(item.Result.Memory, keepsLargeResults)
+            : Encoding.UTF8.GetBytes(ErrorText.Truncate(item.Error));
 }

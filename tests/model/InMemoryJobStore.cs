@@ -68,6 +68,8 @@ public sealed class InMemoryJobStore : IJobStore
     public void Put(in AttemptRecord record) =>
         _tables.Attempts[record.Token] = record with { ErrorMessage = Copy(record.ErrorMessage) };
 
+    public void Put(in ValueRecord record) => _tables.Values[record.Key] = record with { Value = Copy(record.Value) };
+
     public void Put(in SessionRecord record) => _sessions[record.Number] = record;
 
     public void Put(in OutcomePage record) => Pages.Add(record);
@@ -94,6 +96,9 @@ public sealed class InMemoryJobStore : IJobStore
 
     public void ReadAttempts(ReadOnlySpan<FencingToken> tokens, Span<AttemptRecord> found) =>
         _tables.ReadAttempts(tokens, found);
+
+    /// <summary>Returns a default record if there is none.</summary>
+    public ValueRecord ReadValue(ValueKey key) => (ValueRecord?)_tables.Values.GetValueOrDefault(key) ?? default;
 
     /// <summary>Deletes records that the engine no longer needs. See <see cref="Compaction.Forget"/>.</summary>
     public void Forget(JobEngine engine) => _tables.Forget(engine);

@@ -28,6 +28,7 @@ public sealed class ReferenceModel
     private readonly GrantRules _grants;
     private readonly AckRules _acks;
     private readonly SaveRules _saves;
+    private readonly SignalRules _signals;
     private readonly ChildrenRules _children;
     private readonly SettleRules _waits;
     private readonly RecordRules _records;
@@ -55,7 +56,7 @@ public sealed class ReferenceModel
         _sessions = new SessionRules(_state);
         _grants = new GrantRules(_state);
         _acks = new AckRules(_state);
-        _saves = new SaveRules(_state, admission);
+        (_saves, _signals) = (new SaveRules(_state, admission), new SignalRules(_state));
         _children = new ChildrenRules(_state, admission, _changes, _cancels);
         _waits = new SettleRules(_state, store, _children, admission);
         _audit = new AuditRules(_state, _bulk);
@@ -248,8 +249,14 @@ public sealed class ReferenceModel
             case ReleaseRuns release:
                 _acks.Check(release, result);
                 break;
-            case SaveState save:
+            case SaveCommand save:
                 _saves.Check(save, result);
+                break;
+            case DeferRun defer:
+                _saves.Check(defer, result);
+                break;
+            case SendSignal signal:
+                _signals.Check(signal, result);
                 break;
             case RunChildren group:
                 _children.Check(group, result);

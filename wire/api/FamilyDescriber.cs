@@ -15,7 +15,6 @@ public static class FamilyDescriber
         StepState.StepStarted => "started",
         StepState.StepWaiting => "waiting",
         StepState.StepFinished => "finished",
-        StepState.StepValueLost => "finished, but its value was lost",
         _ => "unknown",
     };
 

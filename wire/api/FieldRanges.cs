@@ -121,7 +121,7 @@ public static class FieldRanges
         public static NumberRange QueueLength => new(0, 128);
         public static NumberRange KeyLength => new(0, 128);
         public static NumberRange Priority => new(0, 7);
-        public static NumberRange PayloadLength => new(0, 65_536);
+        public static NumberRange PayloadLength => new(0, 262_144);
         public static NumberRange ContentTypeLength => new(0, 128);
         public static NumberRange HeadersLength => new(0, 32);
         public static NumberRange HeadersTotalBytes => new(0, 4_096);
@@ -177,6 +177,11 @@ public static class FieldRanges
     public static class ListSchedulesRequest
     {
         public static NumberRange PageSize => new(1, 1_000);
+    }
+
+    public static class ListStepsRequest
+    {
+        public static NumberRange FirstIndex => new(0, 10_000);
     }
 
     public static class ListWorkersRequest
@@ -319,6 +324,18 @@ public static class FieldRanges
     public static class SetJobByUniqueKeyRequest
     {
         public static NumberRange UniqueKeyLength => new(1, 128);
+    }
+
+    public static class SignalJobRequest
+    {
+        public static NumberRange NameLength => new(1, 128);
+        public static NumberRange ValueLength => new(0, 262_144);
+    }
+
+    public static class Step
+    {
+        public static NumberRange NameLength => new(1, 128);
+        public static NumberRange ValueLength => new(0, 262_144);
     }
 
     public static class SubmitJobsRequest

@@ -12,6 +12,16 @@ public static class FieldRules
     /// <summary>Checks a required name. Names of all kinds have the range of a job type.</summary>
     public static string? CheckName(ReadOnlySpan<char> name) => CheckLine(name, FieldRanges.JobSpec.TypeLength);
 
+    /// <summary>Checks the value of a step or a signal.</summary>
+    public static string? CheckValue(ReadOnlySpan<byte> value) => value.Length > FieldRanges.Step.ValueLength.Max
+        ? $"{value.Length} bytes; the limit is {FieldRanges.Step.ValueLength.Max}. Store the data elsewhere, and pass "
+            + "a reference to it."
+        : null;
+
+    public static string? CheckSignalValue(ReadOnlySpan<byte> value) => value.Trim(" \t\r\n"u8).SequenceEqual("null"u8)
+        ? "null would look like a timeout. Omit the value, or send another one."
+        : CheckValue(value);
+
     /// <summary>Checks an optional name.</summary>
     public static string? CheckLine(ReadOnlySpan<char> text) => CheckLine(text, FieldRanges.JobSpec.KeyLength);
 

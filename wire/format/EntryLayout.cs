@@ -29,4 +29,10 @@ internal static class EntryLayout
     /// peer request timeout.
     /// </summary>
     public const int MaxBytes = 256 * 1024;
+
+    /// <summary>
+    /// The maximum size of an entry for one item that exceeds <see cref="MaxBytes"/>. The largest is a follow-up, which
+    /// has a payload and a result. The link above transfers it within the default request timeout of 1 s.
+    /// </summary>
+    public const int MaxEnlargedBytes = 640 * 1024;
 }

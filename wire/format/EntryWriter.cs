@@ -8,14 +8,18 @@ namespace Sched.Wire.Format;
 /// </summary>
 public sealed class EntryWriter
 {
-    /// <summary>Largest size of an entry, including header and checksum.</summary>
+    /// <summary>Largest size of an entry, including header and checksum, unless one command has enlarged it.</summary>
     public const int MaxBytes = EntryLayout.MaxBytes;
+
+    /// <inheritdoc cref="EntryLayout.MaxEnlargedBytes"/>
+    public const int MaxEnlargedBytes = EntryLayout.MaxEnlargedBytes;
 
     private const int BytesAtStart = 4 * 1024;
 
     private readonly ByteBuffer _buffer = new(BytesAtStart);
     private readonly Dictionary<string, int> _callers = new(StringComparer.Ordinal);
     private bool _isOpen;
+    private int _maxBytes;
 
     /// <summary>Number of bytes so far, without the checksum that <see cref="Finish"/> adds.</summary>
     public int Length => _buffer.Length;
@@ -36,7 +40,7 @@ public sealed class EntryWriter
         _buffer.CutTo(0);
         _callers.Clear();
         Count = 0;
-        _isOpen = true;
+        (_isOpen, _maxBytes) = (true, MaxBytes);
 
         _buffer.WriteByte(EntryLayout.Version);
         _buffer.WriteByte((byte)rewinds);
@@ -54,13 +58,14 @@ public sealed class EntryWriter
     /// <param name="bytesLeft">
     /// The number of bytes that must still be free in the entry after the command is added.
     /// </param>
-    public bool TryAdd(ulong proposalId, string caller, Command command, int bytesLeft = 0)
+    /// <param name="mayEnlarge">Whether the entry grows just enough for the command and the free bytes.</param>
+    public bool TryAdd(ulong proposalId, string caller, Command command, int bytesLeft = 0, bool mayEnlarge = false)
     {
         ThrowIfClosed();
         var lengthBefore = _buffer.Length;
         var callersBefore = _callers.Count;
         var isAdded = false;
-        _buffer.MaxLength = MaxBytes - Crc32C.Size - bytesLeft;
+        _buffer.MaxLength = (mayEnlarge ? MaxEnlargedBytes : _maxBytes) - Crc32C.Size - bytesLeft;
         try
         {
             var isRestricted = command.Restrictions != default;
@@ -71,6 +76,7 @@ public sealed class EntryWriter
             layout.Write(_buffer, command);
             if (isRestricted) { RestrictionsLayout.Write(_buffer, command.Restrictions); }
             Count++;
+            _maxBytes = Math.Max(_maxBytes, _buffer.Length + Crc32C.Size + bytesLeft);
             return isAdded = true;
         }
         catch (InternalBufferOverflowException)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text;
@@ -161,11 +162,13 @@ internal sealed partial class HttpJobHandler(
         HttpResponseMessage answer, CancellationToken cancelled, CancellationToken stopped)
     {
         // Read one byte more than the limit, so that an oversized result is detected and marked as truncated.
-        var body = new byte[JobResult.MaxResultBytes + 1];
+        using var buffer = MemoryPool<byte>.Shared.Rent(JobResult.MaxResultBytes + 1);
+        var body = buffer.Memory[..(JobResult.MaxResultBytes + 1)];
         try
         {
             using var content = await answer.Content.ReadAsStreamAsync(cancelled);
-            return body[..await content.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, cancelled)];
+            var length = await content.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, cancelled);
+            return body[..length].ToArray();
         }
         catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
         {

@@ -52,6 +52,9 @@ internal static class JobCommands
             case "over":
                 await view.Client.RequeueAsync(id, startOver: true);
                 break;
+            case "signal":
+                await view.Client.SignalAsync(id, form["signal"].ToString(), ReadSignalValue(form["value"].ToString()));
+                break;
             case "now":
                 await view.Client.RescheduleAsync(id, TimeSpan.Zero);
                 break;
@@ -70,6 +73,18 @@ internal static class JobCommands
         }
 
         return view.Links.Job(id);
+    }
+
+    private static byte[] ReadSignalValue(string text)
+    {
+        try
+        {
+            return SignalText.ToJson(text);
+        }
+        catch (FormatException error)
+        {
+            throw new SchedException(ErrorCode.InvalidArgument, "", error.Message);
+        }
     }
 
     // Checks that the target queue exists. Otherwise a typo would create a queue that no worker polls.

@@ -16,7 +16,7 @@ public static class ErrorReasons
     public const string InvalidField = "INVALID_FIELD";
 
     /// <summary>
-    /// The payload is larger than 64 KiB. Metadata: <c>limit</c>.
+    /// The payload is larger than 256 KiB. Metadata: <c>limit</c>.
     /// </summary>
     public const string PayloadTooLarge = "PAYLOAD_TOO_LARGE";
 
@@ -357,6 +357,23 @@ public static class ErrorReasons
     /// </summary>
     public const string FamilyTooLarge = "FAMILY_TOO_LARGE";
 
+    /// <summary>
+    /// The job would have more than 1,000 steps, or their values more than 4 MiB. Metadata: <c>limit</c>.
+    /// </summary>
+    public const string StepsTooLarge = "STEPS_TOO_LARGE";
+
+    /// <summary>
+    /// The job did not take the signal. The cause is <c>signalled</c> if another value came first, <c>timed_out</c> or
+    /// <c>finished</c>. Metadata: <c>cause</c>, <c>id</c>.
+    /// </summary>
+    public const string SignalTooLate = "SIGNAL_TOO_LATE";
+
+    /// <summary>
+    /// The job would have more than 100 signals that it has not waited for, or the values of all its signals more than
+    /// 4 MiB. Metadata: <c>limit</c>.
+    /// </summary>
+    public const string TooManySignals = "TOO_MANY_SIGNALS";
+
     /// <summary>Whether a client repeats the request; null if the reason is empty or unknown.</summary>
     internal static bool? IsRetryable(string reason) => reason switch
     {
@@ -424,6 +441,9 @@ public static class ErrorReasons
         DependencyCycle => false,
         ChildrenChanged => false,
         FamilyTooLarge => false,
+        StepsTooLarge => false,
+        SignalTooLate => false,
+        TooManySignals => false,
         _ => null,
     };
 

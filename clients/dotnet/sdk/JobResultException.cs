@@ -25,7 +25,8 @@ public sealed class JobResultException(JobInfo job) : Exception(Describe(job))
         { IsRedacted: true } =>
             $"Job '{job.Id}' succeeded, but this API token may not read its result. Use the token that submitted the "
             + "job, or a token with the operate role.",
-        _ => $"Job '{job.Id}' succeeded, but its result exceeded the limit of {JobResult.MaxResultBytes} bytes and was "
-            + "truncated. Store large results elsewhere and return a reference.",
+        _ => $"Job '{job.Id}' succeeded, but its result was truncated. Either it comes from a list, so get the job "
+            + $"by its ID, or it exceeded {JobResult.MaxResultBytes} bytes. Store such results elsewhere and return a "
+            + "reference.",
     };
 }

@@ -23,6 +23,7 @@ public sealed partial class SchedClient
         DeleteKeyOverride = 9,
         PauseKey = 10,
         ResumeKey = 11,
+        Signal = 12,
     }
 
     /// <summary>
@@ -117,6 +118,7 @@ public sealed partial class SchedClient
     internal static WaitTargets? FindDependencies(PreparedOperation operation) => TryParse(operation) switch
     {
         V1.JobSpec job => Messages.ToTargets(job.After),
+        V1.SignalJobRequest signal => WaitTargets.ForJobs(signal.Id),
         V1.SubmitJobsRequest add when add.Jobs.Any(static job => job.After is not null) => new WaitTargets
         {
             Jobs = [.. add.Jobs.SelectMany(static job => job.After?.Jobs ?? []).Distinct()],
@@ -168,6 +170,7 @@ public sealed partial class SchedClient
         OperationKind.DeleteKeyOverride => V1.DeleteKeyOverrideRequest.Parser.ParseFrom(bytes),
         OperationKind.PauseKey => V1.PauseKeyRequest.Parser.ParseFrom(bytes),
         OperationKind.ResumeKey => V1.ResumeKeyRequest.Parser.ParseFrom(bytes),
+        OperationKind.Signal => V1.SignalJobRequest.Parser.ParseFrom(bytes),
         _ => null,
     };
 
@@ -252,6 +255,7 @@ public sealed partial class SchedClient
                 V1.DeleteKeyOverrideRequest deleteOverride => await ApplyAsync(deleteOverride, cancellationToken),
                 V1.PauseKeyRequest pause => await ApplyAsync(pause, cancellationToken),
                 V1.ResumeKeyRequest resume => await ApplyAsync(resume, cancellationToken),
+                V1.SignalJobRequest signal => await ApplyAsync(signal, cancellationToken),
                 _ => NewUnreadableError(operation),
             };
         }

@@ -24,6 +24,9 @@ internal sealed class MemoryStore : IJobStore, IRecordReader
     public void Put(in AttemptRecord record) =>
         Put(_tables.Attempts, record.Token, record with { ErrorMessage = Own(record.ErrorMessage) });
 
+    public void Put(in ValueRecord record) =>
+        Put(_tables.Values, record.Key, record with { Value = Own(record.Value) });
+
     public void Put(in SessionRecord record) => Put(_sessions, record.Number, record);
 
     public void Put(in OutcomePage record) => Put(_pages, record.PageNumber, record);
@@ -74,6 +77,14 @@ internal sealed class MemoryStore : IJobStore, IRecordReader
 
     public async Task<AttemptRecord> ReadAttemptAsync(FencingToken token) =>
         (await ReadAsync<FencingToken, AttemptRecord>([token], ReadAttempts))[0];
+
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys)
+    {
+        lock (_tablesLock)
+        {
+            return ReadAsync<ValueKey, ValueRecord>(keys, _tables.ReadValues);
+        }
+    }
 
     public Task<OutcomePage[]> ReadOutcomePagesAsync(long[] pages) =>
         Task.FromResult(Array.ConvertAll(pages, Find(_pages)));

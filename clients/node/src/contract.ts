@@ -8,9 +8,9 @@ export const MAX_HEADER_BYTES = 4_096;
 export const MAX_JOBS_PER_POLL = 100;
 export const MAX_JOBS_PER_REQUEST = 1_000;
 export const MAX_KEYS_PER_PAGE = 1_000;
-export const MAX_PAYLOAD_BYTES = 65_536;
+export const MAX_PAYLOAD_BYTES = 262_144;
 export const MAX_PROGRESS_NOTE_CHARS = 256;
-export const MAX_RESULT_BYTES = 4_096;
+export const MAX_RESULT_BYTES = 262_144;
 export const MAX_SESSION_TTL_MS = 43_200_000;
 export const MIN_SESSION_TTL_MS = 10_000;
 
@@ -95,4 +95,7 @@ export const RETRYABLE_BY_REASON: ReadonlyMap<string, boolean> = new Map([
   ["DEPENDENCY_CYCLE", false],
   ["CHILDREN_CHANGED", false],
   ["FAMILY_TOO_LARGE", false],
+  ["STEPS_TOO_LARGE", false],
+  ["SIGNAL_TOO_LATE", false],
+  ["TOO_MANY_SIGNALS", false],
 ]);

@@ -38,4 +38,7 @@ public enum UndoSkipReason : byte
 
     /// <summary>The leader cannot read the job's records, and no other node has taken over.</summary>
     Corrupt = 11,
+
+    /// <summary>The cancellation has discarded the job's signals.</summary>
+    HadSignals = 12,
 }

@@ -81,6 +81,10 @@ internal sealed class AdmissionHandler(
             : FamilyLimit.None;
     }
 
+    /// <summary>Whether not even a lone namespace could have this many rows of saved state.</summary>
+    public bool CanNeverHaveRows(int count, ResumeLimits limits) =>
+        !entry.Rules.StoresValues && !SharedCapacity.Allows(limits.SavedStates, 0, 0, count);
+
     /// <summary>Lets the namespaces take turns at admitting a waiter, until a whole round has admitted none.</summary>
     public void Settle()
     {
@@ -163,7 +167,7 @@ internal sealed class AdmissionHandler(
         return true;
     }
 
-    private bool LacksRow(CapacityClaim claim) => savedStates.Find(claim.RunSeq) is null
+    private bool LacksRow(CapacityClaim claim) => !entry.Rules.StoresValues && savedStates.Find(claim.RunSeq) is null
         && !stateReserve.Fits(claim.NamespaceNumber, claim.ResumeLimits.SavedStates, 1);
 
     private bool LacksReferences(CapacityClaim claim) =>

@@ -46,6 +46,8 @@ internal sealed class ReservePool(
     /// <summary>Ends a namespace's loan, although it has not been repaid.</summary>
     public void WriteOff(uint ns) => Put(new Loan(ns, 0, 0, 0));
 
+    public void WriteOffAll() => Array.ForEach([.. _loans.Keys], WriteOff);
+
     /// <summary>Brings the loans up to date, and ends those of namespaces that are within their share again.</summary>
     public void Refresh()
     {

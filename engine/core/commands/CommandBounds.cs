@@ -144,6 +144,23 @@ internal static class CommandBounds
         && (start.Scope.BatchNumber == 0
             || start.Change.Kind is not (BulkKind.UndoableCancel or BulkKind.Undo or BulkKind.Discard));
 
+    public static bool IsValid(SaveCommand save) =>
+        save is { Number: >= 1, Step.Length: <= Limits.MaxNameChars, ResumeLimits.IsValid: true }
+        && (save.Suspension is not { } suspension
+            || (suspension is { Targets.Length: <= Limits.MaxWaitTargets, MinMs: >= Limits.MinSuspensionMs }
+                && suspension.MinMs <= suspension.TimeoutMs && suspension.TimeoutMs <= suspension.MaxTimeoutMs))
+        && save switch
+        {
+            SaveState raw => raw is { State.Length: <= Limits.MaxSavedStateBytes, Suspension: not { Targets: [] } },
+            SaveStep { Step: "" } begin => begin is { Status: StepStatus.None, Value.IsEmpty: true, Suspension: null },
+            SaveStep { Value.Length: <= Limits.MaxValueBytes } step => step
+                is { Status: StepStatus.Started, Suspension: null }
+                or { Status: StepStatus.Waiting, Suspension.Targets.Length: > 0 }
+                or { Status: StepStatus.Finished, Suspension: null or { Targets: [] } }
+                or { Status: StepStatus.AwaitsSignal, Value.IsEmpty: true, Suspension.Targets: [] },
+            _ => false,
+        };
+
     public static bool IsValid(RunChildren request) =>
         request.Name.Length is > 0 and <= Limits.MaxNameChars
         && request.Count is >= 0 and <= Limits.MaxChildrenPerGroup

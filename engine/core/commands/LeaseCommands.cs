@@ -48,8 +48,8 @@ public sealed record DrainSession(uint Session) : Command
 /// </summary>
 public record GrantLeases(uint Session, int Slots, int WindowJobs, long WindowBytes) : Command
 {
-    /// <summary>Whether the worker may receive runs that have saved state.</summary>
-    public virtual bool ReadsSavedState => false;
+    /// <summary>The worker receives no run that needs more.</summary>
+    public virtual WorkerCapabilities Capabilities => WorkerCapabilities.None;
 
     internal override Result Apply(JobEngine engine) => engine.GrantHandler.GrantToSession(this);
 }
@@ -61,9 +61,19 @@ public record GrantLeases(uint Session, int Slots, int WindowJobs, long WindowBy
 public sealed record GrantResumableLeases(uint Session, int Slots, int WindowJobs, long WindowBytes)
     : GrantLeases(Session, Slots, WindowJobs, WindowBytes)
 {
-    public override bool ReadsSavedState => true;
+    public override WorkerCapabilities Capabilities => WorkerCapabilities.SavedState;
 
     public override int MinFeatureLevel => FeatureLevels.Version1;
+}
+
+/// <summary>Leases runs to a worker that can read more than saved state.</summary>
+public sealed record GrantCapableLeases(
+    uint Session, int Slots, int WindowJobs, long WindowBytes, WorkerCapabilities Capabilities)
+    : GrantLeases(Session, Slots, WindowJobs, WindowBytes)
+{
+    public override WorkerCapabilities Capabilities { get; } = Capabilities;
+
+    public override int MinFeatureLevel => FeatureLevels.Version1Rc3;
 }
 
 /// <summary>Acks from a worker.</summary>

@@ -224,6 +224,18 @@ public enum ResultCode : byte
     /// <summary>The group is admitted, and not all of its children have been submitted.</summary>
     ChildrenMissing = 76,
 
-    /// <summary>The parent's lease has ended: it has a <see cref="FamilyWait"/>, or was cancelled.</summary>
+    /// <summary>The lease has ended: the job is suspended, has a <see cref="FamilyWait"/>, or was cancelled.</summary>
     Suspended = 77,
+
+    /// <summary>The job would exceed <see cref="Limits.MaxStepsPerJob"/> or the size of its values.</summary>
+    StepsTooLarge = 80,
+
+    /// <summary>The job has a signal with this name and another value.</summary>
+    AlreadySignalled = 81,
+
+    /// <summary>The job's wait for this signal has ended without it.</summary>
+    SignalTimedOut = 82,
+
+    /// <summary>The job would exceed <see cref="Limits.MaxEarlySignalsPerJob"/> or the size of its signals.</summary>
+    TooManySignals = 83,
 }

@@ -20,6 +20,12 @@ public sealed record ChildGroupView(
     /// <summary>The quota bytes of the children that were created.</summary>
     public long UsedBytes { get; init; }
 
+    /// <summary>The total size of the results of the children that have succeeded at feature level 3.</summary>
+    public long ResultBytes { get; init; }
+
+    /// <summary>Whether the parent gets results of more than 4 KiB uncut.</summary>
+    public bool ReturnsWholeResults => ResultBytes <= Limits.MaxResultBytesPerGroup;
+
     /// <summary>The children that were created, by their current state.</summary>
     public ChildCounts Current { get; init; }
 
@@ -61,7 +67,8 @@ public sealed record ChildGroupView(
     internal ulong ComputeStateHash() => HashMixer.CombineAll(
         Number, ParentSeq, NamespaceNumber, (long)ContentHash.HashBytes(Encoding.UTF8.GetBytes(Name)), Count,
         (long)ContentHash.HashBytes(Hash.Span), (long)Stage, QuotaBytes, UsedBytes, Current.ComputeStateHash(),
-        Fixed.ComputeStateHash(), FinishCount, StepNumber, StepIndex, RequeueDueMs, LacksCommandRole ? 1 : 0);
+        Fixed.ComputeStateHash(), FinishCount, StepNumber, StepIndex, RequeueDueMs,
+        (ResultBytes << 1) | (LacksCommandRole ? 1L : 0));
 
     // Do not reorder the arguments or initializers: their order defines the serialized format.
     internal static ChildGroupView Serialize(ref SnapshotFields fields, ChildGroupView group) => new(
@@ -78,6 +85,7 @@ public sealed record ChildGroupView(
         StepIndex = fields.Serialize(group.StepIndex),
         RequeueDueMs = fields.Serialize(group.RequeueDueMs),
         LacksCommandRole = fields.Serialize(group.LacksCommandRole),
+        ResultBytes = fields.Version >= 4 ? fields.Serialize(group.ResultBytes) : 0,
     };
 }
 
@@ -148,6 +156,6 @@ public enum FamilyWait : byte
     /// <summary>For admission. The run has no due time.</summary>
     Capacity = 2,
 
-    /// <summary>For its due time, after <see cref="ChildrenAction.RetryLater"/>. It can be rescheduled.</summary>
+    /// <summary>For its due time, because the cluster was full. It can be rescheduled.</summary>
     Retry = 3,
 }

@@ -135,12 +135,12 @@ internal sealed class ChildrenHandler(
         long references = Limits.ReferencesPerGroup + (request.Count * Limits.ReferencesPerChild);
         foreach (var row in path.Select(savedStates.Find).OfType<SavedStateView>())
         {
-            bytes += row.QuotaBytes + ((long)row.ChildCount * Limits.MaxResultBytes);
+            bytes += row.QuotaBytes + ((long)row.ChildCount * Limits.MaxInlineResultBytes);
             references += row.GroupReferenceCount;
             foreach (var group in families.ListUnfinishedGroups(row.RunSeq))
             {
                 jobs += group.Count;
-                bytes += Math.Max(0, group.QuotaBytes - ((long)group.Count * Limits.MaxResultBytes));
+                bytes += Math.Max(0, group.QuotaBytes - ((long)group.Count * Limits.MaxInlineResultBytes));
             }
         }
 
@@ -149,7 +149,7 @@ internal sealed class ChildrenHandler(
             : own?.ChildCount + request.Count > Limits.MaxChildrenPerJob ? FamilyLimit.Children
             : jobs > quotas.Jobs ? FamilyLimit.Jobs
             : bytes > quotas.PayloadBytes ? FamilyLimit.Bytes
-            : !SharedCapacity.Allows(request.ResumeLimits.SavedStates, 0, 0, path.Length) ? FamilyLimit.SavedStates
+            : admission.CanNeverHaveRows(path.Length, request.ResumeLimits) ? FamilyLimit.SavedStates
             : !SharedCapacity.Allows(request.ResumeLimits.WaitReferences, 0, 0, references) ? FamilyLimit.WaitReferences
             : FamilyLimit.None;
     }

@@ -69,7 +69,12 @@ internal sealed partial class FamilyTable
         {
             var group = _groups[child.Group];
             Replace(group, child, child.WithState(group, state, detail));
-            Replace(group, group with { Current = group.Current.Add(child.State, -1).Add(state, 1) });
+            var resultBytes = state == RunState.Succeeded && entry.Rules.StoresValues ? detail.Length : 0;
+            Replace(group, group with
+            {
+                Current = group.Current.Add(child.State, -1).Add(state, 1),
+                ResultBytes = group.ResultBytes + resultBytes,
+            });
         }
     }
 

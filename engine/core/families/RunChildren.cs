@@ -60,8 +60,8 @@ public sealed record RunChildren(
     /// <param name="child">The child's content.</param>
     /// <param name="dependencyCount">The number of jobs and batches in its <see cref="JobSpec.After"/>.</param>
     public static long GetQuotaBytes(in JobSpec child, int dependencyCount) =>
-        (1L << child.SizeBytesLog2) + Limits.MaxResultBytes
-        + ((long)dependencyCount * (Limits.QuotaBytesPerWaitTarget + Limits.MaxResultBytes));
+        (1L << child.SizeBytesLog2) + Limits.MaxInlineResultBytes
+        + ((long)dependencyCount * (Limits.QuotaBytesPerWaitTarget + Limits.MaxInlineResultBytes));
 
     internal override Result Apply(JobEngine engine) => engine.ChildrenHandler.Run(this);
 

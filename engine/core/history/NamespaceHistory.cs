@@ -12,7 +12,7 @@ internal sealed class NamespaceHistory
     // Outcomes are evicted in steps of this many, so that a namespace needs few checkpoints.
     private const long OutcomesPerStep = Limits.MaxOutcomesPerNamespace / 200;
 
-    private readonly SortedList<long, long> _bytesByExpiryHour = [];
+    private readonly ExpiringBytes _finishedBytes = new();
 
     // The cluster's outcome number at the end of each step, oldest first.
     private readonly List<long> _stepEnds = [];
@@ -26,8 +26,10 @@ internal sealed class NamespaceHistory
     /// <summary>The number of dead and unknown jobs.</summary>
     public long DeadCount { get; private set; }
 
-    public long CountBytes(long steadyMs) => _deadBytes
-        + _bytesByExpiryHour.Where(each => each.Key > steadyMs / RetentionPolicy.HourMs).Sum(static each => each.Value);
+    /// <summary>The part of the account that is results with records of their own.</summary>
+    public ExpiringBytes LargeResultBytes { get; } = new();
+
+    public long CountBytes(long steadyMs) => _deadBytes + _finishedBytes.Count(steadyMs);
 
     /// <summary>Counts an outcome toward the limit.</summary>
     /// <param name="number">Its number in the cluster.</param>
@@ -46,16 +48,7 @@ internal sealed class NamespaceHistory
     }
 
     /// <summary>Charges bytes for at least this many hours.</summary>
-    public void Charge(long bytes, long steadyMs, int hours)
-    {
-        var now = steadyMs / RetentionPolicy.HourMs;
-        while (_bytesByExpiryHour.Count > 0 && _bytesByExpiryHour.GetKeyAtIndex(0) <= now)
-        {
-            _bytesByExpiryHour.RemoveAt(0);
-        }
-
-        _bytesByExpiryHour[now + hours + 1] = _bytesByExpiryHour.GetValueOrDefault(now + hours + 1) + bytes;
-    }
+    public void Charge(long bytes, long steadyMs, int hours) => _finishedBytes.Add(bytes, steadyMs, hours);
 
     public void AddDeadJobs(long count, long bytes) =>
         (DeadCount, _deadBytes) = (DeadCount + count, _deadBytes + bytes);
@@ -74,9 +67,7 @@ internal sealed class NamespaceHistory
         fields.Serialize(_stepEnds);
         DeadCount = fields.Serialize(DeadCount);
         _deadBytes = fields.Serialize(_deadBytes);
-        fields.SerializeList(
-            _bytesByExpiryHour, default,
-            static (ref fields, each) => KeyValuePair.Create(fields.Serialize(each.Key), fields.Serialize(each.Value)),
-            each => _bytesByExpiryHour.Add(each.Key, each.Value));
+        _finishedBytes.SerializeFields(ref fields);
+        LargeResultBytes.SerializeFields(ref fields);
     }
 }

@@ -278,7 +278,7 @@ internal sealed partial class RunHistory(
                 : queue.LastOutcomeNumber,
         };
         queue.ExtendRetentionTo(entry.SteadyMs + queues.LongestRetentionMs);
-        reads.Put(outcome);
+        reads.Put(SetLargeResultAside(queue, in outcome));
         if (batches.FindByScheduleRun(outcome.Seq) is null)
         {
             AddFollowUp(in outcome);
@@ -288,6 +288,21 @@ internal sealed partial class RunHistory(
         ReportFinishedJob(outcome.Seq, WaitRules.GetStatus(in outcome));
         families.OnOutcome(outcome.Seq, queue.NamespaceNumber, outcome.State, outcome.ResultOrError.Span);
         PurgeExpiredPayloads(queue, MaxPurgesPerOutcome);
+    }
+
+    // Outcomes are read by the thousand, so they must stay small.
+    private OutcomeRecord SetLargeResultAside(QueueState queue, in OutcomeRecord outcome)
+    {
+        const int CutBytes = Limits.MaxInlineResultBytes + 1;
+        var result = outcome.ResultOrError;
+        if (result.Length <= CutBytes || outcome.State != RunState.Succeeded || !entry.Rules.StoresValues)
+        {
+            return outcome;
+        }
+
+        reads.Put(new ValueRecord(new ValueKey(outcome.Seq, ValueKind.Result), result));
+        FindNamespaceHistory(queue)?.LargeResultBytes.Add(result.Length, entry.SteadyMs, outcome.RetentionHours);
+        return outcome with { ResultOrError = result[..CutBytes] };
     }
 
     // Informs the job's waiters. Unless the job can be requeued, also drops its own waits.

@@ -15,7 +15,7 @@ internal sealed class GrantHandler(
     private readonly List<ItemResult> _expiredRuns = [];
 
     // Whether this command's worker may receive runs that have saved state.
-    private bool _readsSavedState;
+    private WorkerCapabilities _capabilities;
 
     /// <summary>Returns the number of leased runs, and an item for each overdue run that it expired instead.</summary>
     public Result GrantToSession(GrantLeases grant)
@@ -32,7 +32,7 @@ internal sealed class GrantHandler(
         }
 
         var credit = new RemainingCredit(grant, session);
-        _readsSavedState = grant.ReadsSavedState;
+        _capabilities = grant.Capabilities;
         _expiredRuns.Clear();
         session.IsPrefetchSuspended = false;
         long granted = 0;
@@ -127,7 +127,7 @@ internal sealed class GrantHandler(
         var firstToken = leases.NextFencingToken;
         var (block, runTimeoutMs) = (-1, 0L);
         while (_grantedRuns.Count < maxRuns && queue.LeasableCount > 0
-            && skipped.TryFindNextRun(queue, session, _readsSavedState, out var next))
+            && skipped.TryFindNextRun(queue, session, _capabilities, out var next))
         {
             var ticket = next.Ticket;
             var deadlineMs = GetStartDeadlineMs(in ticket);

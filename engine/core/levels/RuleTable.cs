@@ -115,6 +115,11 @@ public static class RuleTable
         /// <summary>A requeue reopens a failed group that the parent has not moved past, without a report.</summary>
         public bool ReopensUnreportedGroups => rules >= Rules.Rc3;
 
+        /// <summary>
+        /// Saved state and large results are records of their own, and nothing limits the number of saved states.
+        /// </summary>
+        public bool StoresValues => rules >= Rules.Rc3;
+
         /// <summary>A job inherits each retry setting that it omits, and not only a whole retry policy.</summary>
         public bool InheritsRetriesByField => rules >= Rules.Rc3;
 

@@ -1,10 +1,10 @@
-using System.Numerics;
-
 namespace Sched.Engine;
 
 /// <summary>Queries namespaces and their limits.</summary>
 public sealed class NamespaceQueries
 {
+    private const int LargePayloadBytesLog2 = 16;
+
     private readonly ApplyContext _applyContext;
     private readonly QueueTable _queues;
     private readonly VersionTable _keyVersions;
@@ -16,11 +16,11 @@ public sealed class NamespaceQueries
     /// <summary>The names of all namespaces, in order.</summary>
     public IReadOnlyList<string> Names => [.. _queues.Namespaces.Select(static ns => ns.Name)];
 
-    /// <summary>Namespaces that are at their job limit, or have no capacity for a large payload.</summary>
+    /// <summary>Namespaces that are at their job limit, or have no capacity for a payload of 64 KiB.</summary>
     public IReadOnlyList<string> NamesAtQuota =>
     [
         .. _queues.Namespaces
-            .Where(static ns => ns.CheckJobQuota(BitOperations.Log2(Limits.MaxPayloadBytes)) != ResultCode.Done)
+            .Where(static ns => ns.CheckJobQuota(LargePayloadBytesLog2) != ResultCode.Done)
             .Select(static ns => ns.Name),
     ];
 

@@ -52,13 +52,13 @@ public sealed class SessionQueries
     /// The number of runs that are not ready yet but will be when the leases are granted.
     /// </param>
     /// <param name="clockMs">The time at which the leases would be granted.</param>
-    /// <param name="readsSavedState">See <see cref="GrantLeases.ReadsSavedState"/>.</param>
+    /// <param name="capabilities">See <see cref="GrantLeases.Capabilities"/>.</param>
     public bool CanLeaseFromQueue(
-        uint session, uint queue, long upcomingRunCount, long clockMs, bool readsSavedState = false) =>
+        uint session, uint queue, long upcomingRunCount, long clockMs, WorkerCapabilities capabilities = default) =>
         _leases.TryFindSession(session, out var state)
         && !state.WorkerQuarantine.MustWaitForNextLease(
             _queues[queue], state.LeasedCount, clockMs - _applyContext.ClockCorrectionMs)
-        && _skipped.HasRunsForSession(_queues[queue], state, readsSavedState, upcomingRunCount, clockMs);
+        && _skipped.HasRunsForSession(_queues[queue], state, capabilities, upcomingRunCount, clockMs);
 
     /// <inheritdoc cref="QueueTable.IsSessionRetained"/>
     public bool MayHistoryReferToSession(long closedMs) => _queues.IsSessionRetained(closedMs);

@@ -5,4 +5,8 @@ namespace Sched.Engine;
 /// <param name="LiveJobCount">The number of its live jobs.</param>
 /// <param name="DiskBytes">Its records in the store.</param>
 /// <param name="MemoryBytes">Its tickets and rows.</param>
-public readonly record struct NamespaceAccount(string Name, long LiveJobCount, long DiskBytes, long MemoryBytes);
+public readonly record struct NamespaceAccount(string Name, long LiveJobCount, long DiskBytes, long MemoryBytes)
+{
+    /// <summary>The part of <see cref="DiskBytes"/> that is results of more than 4 KiB.</summary>
+    public long LargeResultBytes { get; init; }
+}

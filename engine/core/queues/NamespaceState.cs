@@ -74,6 +74,9 @@ internal sealed class NamespaceState(uint number, string name)
     /// </summary>
     public long ResumeBytes { get; set; }
 
+    /// <summary>About how much memory the rows of saved state use.</summary>
+    public long SavedStateMemoryBytes { get; set; }
+
     /// <summary>The quota bytes of the jobs in <see cref="UndoTable"/>. It is recounted from a snapshot.</summary>
     public long UndoBytes { get; set; }
 
@@ -125,8 +128,12 @@ internal sealed class NamespaceState(uint number, string name)
     public NamespaceAccount GetAccount(long steadyMs) => new(
         Name, LiveJobCount,
         DiskBytes: UsedQuotaBytes + (LiveJobCount * NamespaceHistory.BytesPerJob) + History.CountBytes(steadyMs),
-        MemoryBytes: ResumeBytes + (ScheduleCount * MemoryBytesPerSchedule)
-            + ((LiveJobCount + History.DeadCount + RetainedVersionCount + KeyOverrideCount) * MemoryBytesPerRow));
+        MemoryBytes: SavedStateMemoryBytes + (ScheduleCount * MemoryBytesPerSchedule)
+            + ((LiveJobCount + History.DeadCount + RetainedVersionCount + KeyOverrideCount + WaitReferenceCount)
+                * MemoryBytesPerRow))
+    {
+        LargeResultBytes = History.LargeResultBytes.Count(steadyMs),
+    };
 
     public void SetLimits(in NamespaceLimits limits, long nowMs)
     {

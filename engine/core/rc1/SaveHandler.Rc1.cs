@@ -17,7 +17,7 @@ internal sealed partial class SaveHandler
         }
 
         var isCancelling = runs[slot].IsCancelling;
-        Store(row, save);
+        Store(row, save, Journal.Empty);
         if (save.Suspension is { } suspension)
         {
             SuspendOrCancel(slot, ns.Number, targets, suspension);

@@ -19,4 +19,7 @@ public sealed class CorruptRecordException : Exception
 
     public static CorruptRecordException ForMissingOutcome(long seq) =>
         new($"The outcome of job number {seq} is missing.");
+
+    public static CorruptRecordException ForMissingValue(ValueKey key) =>
+        new($"A saved value of job number {key.RunSeq} is missing.");
 }

@@ -163,6 +163,8 @@ internal sealed class EntryRecordCache(IJobStore store)
         _cachedAttempts.Set((UInt128)(ulong)attempt.Token.Value, in attempt);
     }
 
+    public void Put(in ValueRecord value) => store.Put(in value);
+
     public void Put(in SessionRecord session) => store.Put(in session);
 
     public void Put(in OutcomePage page) => store.Put(in page);

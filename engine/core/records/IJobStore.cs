@@ -30,6 +30,9 @@ public interface IJobStore
     /// </summary>
     void Put(in AttemptRecord record);
 
+    /// <summary>Written when a run saves, receives a signal or succeeds. A later record replaces it.</summary>
+    void Put(in ValueRecord record);
+
     /// <summary>Written when a session ends.</summary>
     void Put(in SessionRecord record);
 
@@ -163,7 +166,10 @@ public readonly record struct OutcomeRecord
     /// <summary>Fencing token of the newest lease that has an <see cref="AttemptRecord"/>.</summary>
     public FencingToken LastAttemptToken { get; init; }
 
-    /// <summary>The result if the run succeeded; otherwise its last error.</summary>
+    /// <summary>
+    /// The result if the run succeeded; otherwise its last error. A result of more than
+    /// <see cref="Limits.MaxInlineResultBytes"/> is cut to one byte more, and may have a <see cref="ValueRecord"/>.
+    /// </summary>
     public ReadOnlyMemory<byte> ResultOrError { get; init; }
 }
 

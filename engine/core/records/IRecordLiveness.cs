@@ -19,6 +19,9 @@ public interface IRecordLiveness
     /// </summary>
     bool[] MayJobsBeDeleted(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
 
+    /// <summary>Whether each state, step or signal is still needed.</summary>
+    bool[] AreValuesNeeded(ValueKey[] keys) => Array.ConvertAll(keys, static _ => true);
+
     /// <summary>Whether a retained run may refer to this session.</summary>
     bool IsRetained(in SessionRecord session);
 

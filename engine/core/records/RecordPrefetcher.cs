@@ -20,10 +20,12 @@ internal sealed class RecordPrefetcher(
     public const int RecordsPerChunk = 32;
 
     /// <summary>
-    /// The size of the largest job, with 16 KiB for its type, headers, labels, keys and dependencies. Reading a job
-    /// costs this much if compaction may have dropped its payload.
+    /// The size of the largest job, with 16 KiB for its type, headers, labels, keys and dependencies. It is a follow-up
+    /// with its predecessor's result. Reading a job costs this much if compaction may have dropped its payload.
     /// </summary>
-    public const int MaxJobBytes = Limits.MaxPayloadBytes + Limits.MaxFollowUpBytes + (16 * 1024);
+    public const int MaxJobBytes = Limits.MaxResultBytes + Limits.MaxFollowUpBytes + (16 * 1024);
+
+    private const int MaxLevel2JobBytes = (2 * Limits.MaxLevel2PayloadBytes) + (32 * 1024);
 
     private readonly List<ChargedRead> _chargedReads = [];
     private int _commandIndex;
@@ -394,7 +396,7 @@ internal sealed class RecordPrefetcher(
         reads.FetchRequested();
         foreach (var seq in jobs[..jobCount])
         {
-            bytes += HasPayload(seq) ? InspectJob(seq) : MaxJobBytes;
+            bytes += HasPayload(seq) ? InspectJob(seq) : entry.Rules.StoresValues ? MaxJobBytes : MaxLevel2JobBytes;
         }
 
         return bytes;

@@ -13,14 +13,15 @@ internal sealed partial class SaveHandler(
     WaitTable waits,
     SavedStateTable savedStates,
     FamilyTable families,
+    ClaimTable claims,
     PrecedenceTable precedence,
     AdmissionHandler admission,
     RunTransitions transitions,
     RunLookup lookup)
 {
-    public Result Save(SaveState save)
+    public Result Save(SaveCommand save)
     {
-        if (!IsWithinBounds(save))
+        if (!CommandBounds.IsValid(save))
         {
             return Result.FromCode(ResultCode.OutOfBounds);
         }
@@ -29,9 +30,9 @@ internal sealed partial class SaveHandler(
         if (slot < 0)
         {
             return Result.FromCode(
-                IsRepeatedSuspension(save) ? ResultCode.Duplicate
-                : lookup.GetWaitAfterLease(save.Lease) == FamilyWait.Capacity ? ResultCode.WaitsForCapacity
-                : ResultCode.LeaseLost);
+                !IsRepeatedSuspension(save) ? GetCodeAfterLease(save.Lease)
+                : save is SaveStep ? ResultCode.Suspended
+                : ResultCode.Duplicate);
         }
 
         var run = runs[slot];
@@ -42,6 +43,11 @@ internal sealed partial class SaveHandler(
 
         var row = savedStates.Find(run.Seq)
             ?? new SavedStateView(run.Seq, queues[run.QueueId].NamespaceNumber);
+        if (save is SaveStep { Status: StepStatus.AwaitsSignal } && row.Journal?.FindSignal(save.Step) >= 0)
+        {
+            save = save with { Suspension = null };
+        }
+
         if (row.SaveToken == save.Lease.Token && save.Number <= row.SaveNumber)
         {
             return save.Suspension is null
@@ -50,49 +56,80 @@ internal sealed partial class SaveHandler(
         }
 
         var code = CheckSuspension(in run, row, save.Suspension, out var targets);
-        if (code != ResultCode.Done)
-        {
-            return Result.FromCode(code);
-        }
-
-        if (!entry.Rules.WaitsForCapacity)
-        {
-            return SaveOrReject(slot, save, row, targets);
-        }
-
-        if (!AdmitOrSuspend(slot, save, targets))
-        {
-            return Result.FromCode(ResultCode.WaitsForCapacity, run.IsCancelling ? 1 : 0);
-        }
-
-        // From here on the command cannot fail.
-        Store(savedStates.Find(run.Seq)!, save);
-        if (save.Suspension is { } suspension)
-        {
-            SuspendOrCancel(slot, row.NamespaceNumber, targets, suspension);
-        }
-        else if (!save.WithoutProgress && !save.State.Span.SequenceEqual(row.State.Span))
-        {
-            transitions.RecordProgress(slot);
-        }
-
-        return Result.FromCode(ResultCode.Done, run.IsCancelling ? 1 : 0);
+        return code != ResultCode.Done ? Result.FromCode(code)
+            : entry.Rules.WaitsForCapacity ? SaveOrWait(slot, save, row.Journal ?? Journal.Empty, targets)
+            : SaveOrReject(slot, (SaveState)save, row, targets);
     }
 
-    private static bool IsWithinBounds(SaveState save) =>
-        save is { Number: >= 1, State.Length: <= Limits.MaxSavedStateBytes, Step.Length: <= Limits.MaxNameChars }
-        && save.ResumeLimits.IsValid
-        && (save.Suspension is not { } suspension
-            || (suspension.Targets.Length is > 0 and <= Limits.MaxWaitTargets
-                && suspension is { MinMs: >= Limits.MinSuspensionMs, TimeoutMs: <= Limits.MaxSuspensionMs }
-                && suspension.MinMs <= suspension.TimeoutMs));
+    public Result Defer(LeaseRef lease)
+    {
+        var slot = lookup.FindLeasedSlot(lease);
+        if (slot < 0)
+        {
+            return Result.FromCode(GetCodeAfterLease(lease));
+        }
+
+        var isCancelling = runs[slot].IsCancelling;
+        if (queues.GetRunPolicy(in runs[slot]).EffectiveMaxAttempts == 1)
+        {
+            return Result.FromCode(ResultCode.SingleAttempt);
+        }
+
+        if (isCancelling)
+        {
+            transitions.FinishRun(slot, RunState.Cancelled, default);
+        }
+        else
+        {
+            transitions.SuspendForRetry(slot, claims.CountRetry(lease));
+        }
+
+        return Result.FromCode(ResultCode.WaitsForCapacity, isCancelling ? 1 : 0);
+    }
 
     // A suspension ends its lease, so a retry after a lost response finds no lease.
-    private bool IsRepeatedSuspension(SaveState save) =>
+    private bool IsRepeatedSuspension(SaveCommand save) =>
         save.Suspension is not null
         && savedStates.Find(save.Lease.Seq) is { SuspendToken.IsNone: false } row
         && row.SuspendToken == save.Lease.Token
         && row.SaveNumber == save.Number;
+
+    private ResultCode GetCodeAfterLease(LeaseRef lease) => lookup.GetWaitAfterLease(lease) switch
+    {
+        FamilyWait.Capacity => ResultCode.WaitsForCapacity,
+        FamilyWait.Retry when entry.Rules.StoresValues => ResultCode.WaitsForCapacity,
+        _ => ResultCode.LeaseLost,
+    };
+
+    private Result SaveOrWait(int slot, SaveCommand save, Journal journal, TargetView[] targets)
+    {
+        var isCancelling = runs[slot].IsCancelling ? 1 : 0;
+        journal = save is SaveStep { Status: not StepStatus.None } step ? journal.WithStep(step) : journal;
+        if (journal is { StepCount: > Limits.MaxStepsPerJob } or { StepBytes: > Limits.MaxValueBytesPerJob })
+        {
+            return Result.FromCode(ResultCode.StepsTooLarge);
+        }
+
+        if (!AdmitOrSuspend(slot, save, targets))
+        {
+            return Result.FromCode(ResultCode.WaitsForCapacity, isCancelling);
+        }
+
+        // From here on the command cannot fail.
+        var row = savedStates.Find(save.Lease.Seq)!;
+        if (Store(row, save, journal))
+        {
+            transitions.RecordProgress(slot);
+        }
+
+        if (save.Suspension is { } suspension)
+        {
+            SuspendOrCancel(slot, row.NamespaceNumber, targets, suspension);
+        }
+
+        return Result.FromCode(
+            save is SaveStep { Suspension: not null } ? ResultCode.Suspended : ResultCode.Done, isCancelling);
+    }
 
     private ResultCode CheckSuspension(
         in RunRow run, SavedStateView row, Suspension? suspension, out TargetView[] targets)
@@ -130,7 +167,7 @@ internal sealed partial class SaveHandler(
     }
 
     // A run that has a row needs to be admitted only for a suspension.
-    private bool AdmitOrSuspend(int slot, SaveState save, TargetView[] targets)
+    private bool AdmitOrSuspend(int slot, SaveCommand save, TargetView[] targets)
     {
         var (seq, ns) = (save.Lease.Seq, queues[runs[slot].QueueId].NamespaceNumber);
         var need = new CapacityNeed(0, 0, WaitTable.CountReferences(targets));
@@ -138,22 +175,43 @@ internal sealed partial class SaveHandler(
             || admission.AdmitOrSuspend(slot, new CapacityClaim(families.GetPath(seq), ns, need, save.ResumeLimits));
     }
 
-    private void Store(SavedStateView row, SaveState save)
+    // Takes the journal with the command's step. Returns whether the save is progress.
+    private bool Store(SavedStateView old, SaveCommand save, Journal journal)
     {
         var suspends = save.Suspension is not null;
-        savedStates.Put(row with
+        var row = old with
         {
             HasState = true,
-            State = save.State.ToArray(),
             Step = save.Step,
             SaveToken = save.Lease.Token,
             SaveNumber = save.Number,
-            SuspendToken = suspends ? save.Lease.Token : row.SuspendToken,
-            SuspensionCount = row.SuspensionCount + (suspends ? 1 : 0),
-        });
+            SuspendToken = suspends ? save.Lease.Token : old.SuspendToken,
+            SuspensionCount = old.SuspensionCount + (suspends ? 1 : 0),
+            Journal = !entry.Rules.StoresValues ? null
+                : suspends ? journal with { WaitingStep = save is SaveStep ? save.Step : "" }
+                : journal,
+        };
+        var isProgress = false;
+        switch (save)
+        {
+            case SaveState raw:
+                isProgress = savedStates.PutState(row, raw.State) && !raw.WithoutProgress && !suspends;
+                break;
+            case SaveStep { Status: not StepStatus.None } step:
+                savedStates.PutStep(row, step);
+                isProgress = step.Status is StepStatus.Finished or StepStatus.AwaitsSignal
+                    || (step is { Status: StepStatus.Started, Value.IsEmpty: false }
+                        && journal.LastStep != old.Journal?.LastStep);
+                break;
+            default:
+                savedStates.Put(row with { Step = old.Step });
+                break;
+        }
+
         runs.NotifyWatchers(row.RunSeq);
         families.MovePastFinishedGroups(row.RunSeq);
         precedence.RecordActivity(row.NamespaceNumber, families.GetPath(row.RunSeq));
+        return isProgress;
     }
 
     private void SuspendOrCancel(int slot, uint ns, TargetView[] targets, Suspension suspension)

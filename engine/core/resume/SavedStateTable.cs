@@ -3,11 +3,11 @@ using System.Collections.Immutable;
 namespace Sched.Engine;
 
 /// <summary>
-/// A row for each run that was admitted to save state or submit children. The row stays while the run can run again:
-/// while it is live, or dead and retained.
+/// A row for each run that has saved, submitted children or received a signal. The row stays while the run can run
+/// again: while it is live, or dead and retained. The values themselves are in the store.
 /// </summary>
-internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable queues, WaitTable waits, PinTable pins)
-    : ISnapshotPart
+internal sealed partial class SavedStateTable(
+    ApplyContext entry, EntryRecordCache records, QueueTable queues, WaitTable waits, PinTable pins) : ISnapshotPart
 {
     private readonly SortedSet<(uint Namespace, long Seq)> _seqsByNamespace = [];
 
@@ -17,10 +17,15 @@ internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable que
 
     public int Count => _rowsBySeq.Count;
 
+    /// <summary>About how much memory the rows use.</summary>
+    public long MemoryBytes { get; private set; }
+
     public SavedStateView? Find(long seq) =>
         !_rowsBySeq.IsEmpty && _rowsBySeq.TryGetValue(seq, out var row) ? row : null;
 
     public bool HasStateOrGroups(long seq) => Find(seq) is { HasStateOrGroups: true };
+
+    public WorkerCapabilities GetRequiredCapabilities(long seq) => Find(seq)?.RequiredCapabilities ?? default;
 
     /// <summary>Whether a run is half done even without a lease, so that nothing may replace it.</summary>
     public bool HasBegun(long seq) => HasStateOrGroups(seq) && entry.Rules.ProtectsBegunJobs;
@@ -46,6 +51,48 @@ internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable que
         AdjustTotals(row, 1);
     }
 
+    /// <summary>Puts a row with a new raw state. Returns whether the state has changed.</summary>
+    public bool PutState(SavedStateView row, ReadOnlyMemory<byte> state)
+    {
+        if (!entry.Rules.StoresValues)
+        {
+            Put(row with { State = state.ToArray() });
+            return !state.Span.SequenceEqual(row.State.Span);
+        }
+
+        var (journal, summary) = (row.Journal ?? Journal.Empty, ValueSummary.Of("", state.Span));
+        if (summary != journal.State)
+        {
+            records.Put(new ValueRecord(row.GetKey(ValueKind.State, 0), state));
+        }
+
+        Put(row with { State = default, Journal = journal with { State = summary } });
+        return summary != (row.State.IsEmpty ? journal.State : ValueSummary.Of("", row.State.Span));
+    }
+
+    /// <summary>Puts a row whose journal has a new last step, and writes that step's record.</summary>
+    public void PutStep(SavedStateView row, SaveStep step)
+    {
+        var journal = row.Journal!;
+        Invariant.Holds(journal.StepCount is > 0 and <= Limits.MaxStepsPerJob);
+        Invariant.Holds(journal.StepBytes is >= 0 and <= Limits.MaxValueBytesPerJob);
+        var key = row.GetKey(ValueKind.Step, journal.StepCount - 1);
+        records.Put(new ValueRecord(key, step.Value) { Name = step.Step, Status = step.Status });
+        Put(row);
+    }
+
+    /// <summary>Puts a row with a signal that it has not received before, and writes the signal's record.</summary>
+    public void PutSignal(SavedStateView row, string name, ReadOnlyMemory<byte> value)
+    {
+        var journal = row.Journal ?? Journal.Empty;
+        var index = journal.FindSignal(name) is >= 0 and var awaited ? awaited : journal.Signals.Length;
+        ValueSummary[] signals =
+            [.. journal.Signals[..index], ValueSummary.Of(name, value.Span), .. journal.Signals.Skip(index + 1)];
+        Invariant.Holds(journal.Signals.ElementAtOrDefault(index).Bytes == 0);
+        records.Put(new ValueRecord(row.GetKey(ValueKind.Signal, index), value) { Name = name });
+        Put(row with { Journal = journal with { Signals = signals } });
+    }
+
     /// <summary>Removes the row of a run that cannot run again, if it has one.</summary>
     public void Remove(long seq)
     {
@@ -54,12 +101,13 @@ internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable que
         {
             _rowsBySeq = _rowsBySeq.Remove(seq);
             AdjustTotals(row, -1);
+            ChargeUntilCompacted(row);
         }
     }
 
     /// <summary>Resets a run's counts along with its attempts. The run must not be suspended.</summary>
     /// <param name="startsOver">
-    /// Whether to also discard the state, the counts of children and the last suspension.
+    /// Whether to also discard the state, the steps, the signals, the counts of children and the last suspension.
     /// </param>
     public void OnRequeued(long seq, bool startsOver)
     {
@@ -76,6 +124,7 @@ internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable que
 
         ForgetUngroupedChildren(seq);
         waits.RemoveSuspension(seq);
+        ChargeUntilCompacted(row);
         Put(new SavedStateView(seq, row.NamespaceNumber)
         {
             Generation = Math.Min(row.Generation, int.MaxValue - 1) + 1,
@@ -92,6 +141,14 @@ internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable que
         new(pair.Key, fields.Version == 2
             ? SerializeWithoutGroups(ref fields, pair.Value)
             : SavedStateView.Serialize(ref fields, pair.Value));
+
+    private void ChargeUntilCompacted(SavedStateView row)
+    {
+        if (row.Journal is { QuotaBytes: > 0 and var bytes })
+        {
+            queues.GetNamespace(row.NamespaceNumber).History.Charge(bytes, entry.SteadyMs, hours: 1);
+        }
+    }
 
     private void Restore(SavedStateView row)
     {
@@ -111,6 +168,10 @@ internal sealed partial class SavedStateTable(ApplyContext entry, QueueTable que
         var ns = queues.GetNamespace(row.NamespaceNumber);
         ns.ResumeBytes += sign * row.QuotaBytes;
         ns.SavedStateCount += sign;
+        ns.SavedStateMemoryBytes += sign * row.MemoryBytes;
+        MemoryBytes += sign * row.MemoryBytes;
+        Invariant.Holds(ns.ResumeBytes >= 0);
+        Invariant.Holds(ns.SavedStateCount > 0 ? ns.SavedStateMemoryBytes > 0 : ns.SavedStateMemoryBytes == 0);
         _ = sign > 0 ? _seqsByNamespace.Add((ns.Number, row.RunSeq)) : _seqsByNamespace.Remove((ns.Number, row.RunSeq));
     }
 }

@@ -10,11 +10,18 @@ namespace Sched.Engine;
 /// <param name="NamespaceNumber">The namespace whose byte quota the state counts toward.</param>
 public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
 {
+    // The row with its indexes, its journal and a suspension.
+    private const int MemoryBytesPerRow = 512;
+    private const int MemoryBytesPerSignal = 24;
+
     /// <summary>Whether a handler has saved since the run was submitted or started over.</summary>
     public bool HasState { get; init; }
 
-    /// <summary>The value of the last save, which may be empty.</summary>
+    /// <summary>The raw state, which may be empty, if it was saved below feature level 3.</summary>
     public ReadOnlyMemory<byte> State { get; init; }
+
+    /// <summary>The run's values in the store; null if it has neither saved nor got a signal at level 3.</summary>
+    public Journal? Journal { get; init; }
 
     /// <summary>The step of the last save.</summary>
     public string Step { get; init; } = "";
@@ -22,7 +29,7 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
     /// <summary>The lease of the last save.</summary>
     public FencingToken SaveToken { get; init; }
 
-    /// <summary>The <see cref="SaveState.Number"/> of the last save.</summary>
+    /// <summary>The <see cref="SaveCommand.Number"/> of the last save.</summary>
     public long SaveNumber { get; init; }
 
     /// <summary>The lease that the last suspension ended.</summary>
@@ -66,7 +73,23 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
     internal long GroupReferenceCount =>
         (GroupCount * Limits.ReferencesPerGroup) + (ChildCount * Limits.ReferencesPerChild);
 
-    internal long QuotaBytes => HasState ? Limits.MaxSavedStateBytes : 0;
+    /// <summary>What a worker needs to continue the run.</summary>
+    public WorkerCapabilities RequiredCapabilities =>
+        (HasStateOrGroups ? WorkerCapabilities.SavedState : 0)
+        | (Journal?.StepCount > 0 ? WorkerCapabilities.Steps : 0);
+
+    public bool HasSignals => Journal is { Signals.Length: > 0 };
+
+    /// <summary>The key of the raw state's record; null if <see cref="State"/> is the state.</summary>
+    public ValueKey? StateKey => Journal?.State.Bytes > 0 ? GetKey(ValueKind.State, 0) : null;
+
+    internal long QuotaBytes => (HasState ? Limits.MaxSavedStateBytes : 0) + (Journal?.QuotaBytes ?? 0);
+
+    internal long MemoryBytes =>
+        MemoryBytesPerRow + State.Length + ((Journal?.Signals.Length ?? 0) * MemoryBytesPerSignal);
+
+    /// <summary>The key of a step's or a signal's record.</summary>
+    public ValueKey GetKey(ValueKind kind, int index) => new(RunSeq, kind, Generation, index);
 
     /// <summary>The hash of everything but the last save.</summary>
     internal ulong HashCounts() => HashMixer.CombineAll(
@@ -78,6 +101,7 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
     /// <param name="hash">The result of <see cref="HashCounts"/>.</param>
     internal ulong ComputeStateHash(ulong hash)
     {
+        hash = Journal is null ? hash : HashMixer.Combine(hash, Journal.ComputeStateHash());
         if (!HasState)
         {
             return hash;
@@ -109,5 +133,8 @@ public sealed record SavedStateView(long RunSeq, uint NamespaceNumber)
             AwaitedGroup = fields.Serialize(row.AwaitedGroup),
             UncaughtGroup = fields.Serialize(row.UncaughtGroup),
             Generation = fields.Serialize(row.Generation),
+            Journal = fields.Version >= 4 && fields.Serialize(row.Journal is not null)
+                ? Journal.Serialize(ref fields, row.Journal ?? Journal.Empty)
+                : null,
         };
 }

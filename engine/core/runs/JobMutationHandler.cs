@@ -67,8 +67,8 @@ internal sealed partial class JobMutationHandler(
 
     /// <summary>
     /// Requeues a dead or retrying job with its attempts reset. A waiting job that has not failed is unchanged,
-    /// unless it starts over and has saved state, children or a <see cref="FamilyWait"/>. A suspended job cannot start
-    /// over.
+    /// unless it starts over and has saved state, children or a <see cref="FamilyWait"/>. A job that waits for other
+    /// jobs cannot start over.
     /// </summary>
     /// <param name="startsOver">See <see cref="RequeueJobs.StartsOver"/>.</param>
     public ResultCode Requeue(long seq, long dueMs, bool allowDuplicateRun, bool startsOver)
@@ -78,7 +78,7 @@ internal sealed partial class JobMutationHandler(
             return Requeue(seq, dueMs, isDelay: true, allowDuplicateRun, startsOver);
         }
 
-        if (IsLeased(seq) || (startsOver && waits.FindSuspension(seq) is { HasEnded: false }))
+        if (IsLeased(seq) || (startsOver && waits.FindSuspension(seq) is { HasEnded: false, Targets.Length: > 0 }))
         {
             return ResultCode.InvalidState;
         }
@@ -108,6 +108,10 @@ internal sealed partial class JobMutationHandler(
             changed.AttemptCount = changed.UnchargedReleaseCount = changed.UnsupportedAckCount = 0;
 
             EnqueueAt(slot, dueMs, isDelay: true);
+        }
+        else if (startsOver && savedStates.Find(seq) is { HasSignals: true })
+        {
+            savedStates.OnRequeued(seq, startsOver);
         }
 
         return ResultCode.Done;

@@ -39,9 +39,11 @@ internal sealed class ScheduleLateness(EngineState state)
             is ScheduleOutcome.SkippedOverlap or ScheduleOutcome.DroppedBuffer
         && IsWaitingWithDeadline(row.OldestLiveRunSeq);
 
-    // When a run's last wait ended: now if it is waiting with a deadline, and 0 if it has saved nothing.
+    // When a run's last wait ended: now if it is waiting with a deadline, and 0 if it has saved nothing or waits for a
+    // signal without a timeout.
     private long GetWaitEndMs(long run) =>
         !state.SavedStates.HasStateOrGroups(run) || !state.Runs.TryGetSlot(run, out var slot) ? 0
+        : state.Waits.FindSuspension(run) is { HasEnded: false } && state.Runs.PeekRow(slot).DueMs > Limits.MaxDueMs ? 0
         : IsWaitingWithDeadline(run) ? NowMs
         : state.Waits.GetAgeStartMs(run, state.Runs.PeekRow(slot).FirstDueMs);
 

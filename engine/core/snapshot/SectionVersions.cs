@@ -20,7 +20,8 @@ public static class SectionVersions
     // level, and 1.0.0-rc.2 takes a section of another version for corruption.
     private static Rules[] ListFirstRules(EngineSection section) => section switch
     {
-        EngineSection.Runs or EngineSection.Batches => [Rules.Initial, Rules.Rc1, Rules.Rc2],
+        EngineSection.Runs => [Rules.Initial, Rules.Rc1, Rules.Rc2],
+        EngineSection.Batches => [Rules.Initial, Rules.Rc1, Rules.Rc2, Rules.Rc3],
         EngineSection.Queues => [Rules.Initial, Rules.Rc1, Rules.Rc3],
         EngineSection.Ready => [Rules.Initial, Rules.Rc1],
         EngineSection.Leases or EngineSection.History or EngineSection.BulkOperations =>

@@ -1,8 +1,8 @@
 namespace Sched.Engine;
 
 /// <summary>
-/// The final answers to jobs that were not created, so that a retried call is not decided again. A created job needs no
-/// answer, because its ID finds it. A namespace that has its share of the answers loses its oldest.
+/// The final answers to signals, and to jobs that were not created, so that a retried call is not decided again. A
+/// created job needs no answer, because its ID finds it. A namespace that has its share loses its oldest answer.
 /// </summary>
 internal sealed class AnswerTable(ApplyContext entry) : ISnapshotPart, IDisposable
 {
@@ -14,12 +14,19 @@ internal sealed class AnswerTable(ApplyContext entry) : ISnapshotPart, IDisposab
 
     /// <summary>Returns the answer that a job has got in this call; null if there is none.</summary>
     public ItemResult? Find(uint ns, long call, in NewJob job) =>
-        call != 0 && _rows.Count > 0 ? Find(ComputeKey(ns, call, job.Id.Span, job.ContentHash)) : null;
+        call != 0 && _rows.Count > 0 ? Find(ComputeHash(ns, call, job.Id.Span, job.ContentHash)) : null;
 
     /// <summary>Whether any job of a block has got an answer in this call.</summary>
     public bool HasAny(uint ns, long call, JobBlock jobs) =>
         call != 0 && _listsByNamespace.ContainsKey(ns) && Enumerable.Range(0, jobs.Count)
-            .Any(i => Find(ComputeKey(ns, call, jobs.GetJobId(i), jobs.GetContentHash(i))) is not null);
+            .Any(i => Find(ComputeHash(ns, call, jobs.GetJobId(i), jobs.GetContentHash(i))) is not null);
+
+    /// <summary>Returns the answer to the request with this hash; null if there is none.</summary>
+    public ItemResult? Find(ulong hash) =>
+        _slotByKey.TryGetSlot(ToKey(hash), out var slot)
+        && _rows.GetReadOnly(slot) is var row && entry.SteadyMs < row.ExpiresMs
+            ? new ItemResult(row.Code, row.RunSeq, row.State)
+            : null;
 
     /// <summary>Records a job's answer, unless the job exists, or a limit may allow it later.</summary>
     public void Record(uint ns, long call, in NewJob job, in ItemResult answer)
@@ -30,7 +37,13 @@ internal sealed class AnswerTable(ApplyContext entry) : ISnapshotPart, IDisposab
             return;
         }
 
-        var key = ComputeKey(ns, call, job.Id.Span, job.ContentHash);
+        Record(ns, ComputeHash(ns, call, job.Id.Span, job.ContentHash), in answer);
+    }
+
+    /// <summary>Records the answer to the request with this hash, unless it has one.</summary>
+    public void Record(uint ns, ulong hash, in ItemResult answer)
+    {
+        var key = ToKey(hash);
         if (_slotByKey.TryGetSlot(key, out _))
         {
             return;
@@ -79,17 +92,15 @@ internal sealed class AnswerTable(ApplyContext entry) : ISnapshotPart, IDisposab
         _slotByKey.Dispose();
     }
 
-    private ItemResult? Find(long key) =>
-        _slotByKey.TryGetSlot(key, out var slot) && _rows.GetReadOnly(slot) is var row && entry.SteadyMs < row.ExpiresMs
-            ? new ItemResult(row.Code, row.RunSeq, row.State)
-            : null;
-
-    // The content counts, because one request can hold different jobs with one ID. The key has 62 bits and is not 0.
-    private long ComputeKey(uint ns, long call, ReadOnlySpan<byte> jobId, ulong contentHash)
+    // The content counts, because one request can hold different jobs with one ID.
+    private ulong ComputeHash(uint ns, long call, ReadOnlySpan<byte> jobId, ulong contentHash)
     {
         var id = JobIds.ComputeIdKey(entry.HashKey, ns, jobId);
-        return (long)(HashMixer.CombineAll((long)id.High, (long)id.Low, call, (long)contentHash) >> 2) | 1;
+        return HashMixer.CombineAll((long)id.High, (long)id.Low, call, (long)contentHash);
     }
+
+    // The key has 62 bits and is not 0.
+    private static long ToKey(ulong hash) => (long)(hash >> 2) | 1;
 
     private void Append(uint ns, in AnswerRow row)
     {

@@ -48,7 +48,7 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues, UndoTable 
             _pinCountBySeq.Remove(seq);
         }
 
-        queues.GetNamespace(ns).ResumeBytes += (Math.Sign(old + delta) - Math.Sign(old)) * Limits.MaxResultBytes;
+        queues.GetNamespace(ns).ResumeBytes += (Math.Sign(old + delta) - Math.Sign(old)) * Limits.MaxInlineResultBytes;
     }
 
     /// <summary>

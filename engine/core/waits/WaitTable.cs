@@ -55,7 +55,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     /// <summary>The bytes that a new wait for these targets adds to its namespace's quota usage.</summary>
     public long GetQuotaBytes(TargetView[] targets) =>
         ((long)targets.Length * Limits.QuotaBytesPerWaitTarget)
-        + ((long)ListJobs(targets).Distinct().Count(seq => !pins.IsPinned(seq)) * Limits.MaxResultBytes);
+        + ((long)ListJobs(targets).Distinct().Count(seq => !pins.IsPinned(seq)) * Limits.MaxInlineResultBytes);
 
     /// <summary>The references that a wait for these targets holds.</summary>
     public static int CountReferences(TargetView[] targets) => targets.Length + ListJobs(targets).Distinct().Count();
@@ -90,7 +90,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     /// <param name="targets">The targets with their current statuses. The table keeps the array.</param>
     public void Add(long seq, uint ns, WaitKind kind, TargetView[] targets, long notBeforeSteadyMs = 0)
     {
-        Invariant.Holds(targets.Length > 0);
+        Invariant.Holds(targets.Length > 0 || kind == WaitKind.Suspension);
         if (kind == WaitKind.Suspension)
         {
             RemoveSuspension(seq);
@@ -104,7 +104,7 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
             pins.Add(seq, wait.Number, ns, job);
         }
 
-        if (!wait.HasEnded && WaitRules.MustEnd(wait))
+        if (!wait.HasEnded && targets.Length > 0 && WaitRules.MustEnd(wait))
         {
             var finished = Array.Find(targets, static each => each.Status != TargetStatus.Pending);
             var queue = entry.Rules.HasEventQueuePerNamespace ? ns : SingleQueue;
@@ -119,17 +119,22 @@ internal sealed partial class WaitTable(ApplyContext entry, QueueTable queues, P
     /// </summary>
     public bool HoldsDueRun(long seq)
     {
-        if (_index.IsEmpty)
+        if (_index.IsEmpty && _suspensionsByRun.Count == 0)
         {
             return false;
         }
 
+        EndSuspension(seq);
+        return IsHeld(seq);
+    }
+
+    /// <summary>Ends a job's suspension, if it has one. The run does not change its state.</summary>
+    public void EndSuspension(long seq)
+    {
         if (FindSuspension(seq) is { HasEnded: false } suspension)
         {
             Replace(suspension, End(suspension));
         }
-
-        return IsHeld(seq);
     }
 
     public void RemoveSuspension(long seq) => Remove(FindSuspension(seq));

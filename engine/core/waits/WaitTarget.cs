@@ -22,7 +22,10 @@ public enum WaitKind : byte
     /// <summary>A dependent that runs once all its dependencies have finished.</summary>
     RunOnFailure = 3,
 
-    /// <summary>A suspended job, which starts again once all its targets have finished, or at its timeout.</summary>
+    /// <summary>
+    /// A suspended job, which starts again once all its targets have finished, or at its timeout. Without targets, it
+    /// sleeps or waits for a signal.
+    /// </summary>
     Suspension = 4,
 }
 

@@ -62,7 +62,7 @@ public sealed record DeliveredRun(LeaseView Lease, JobRecord Job, long LeaseRema
     /// <summary>The name of the job's batch; empty for none.</summary>
     public string BatchName { get; init; } = "";
 
-    /// <summary>The job's last save; null if it has no saved state.</summary>
+    /// <summary>The job's row, with its raw state even if that is in the store; null if it has not saved.</summary>
     public SavedStateView? SavedState { get; init; }
 
     /// <summary>The number of the last save if this lease made it, before it was redelivered; otherwise 0.</summary>

@@ -114,8 +114,8 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             {
                 AckRuns ack => ack.Session,
                 ReleaseRuns release => release.Session,
-                SaveState { Suspension: not null } suspend => suspend.Lease.Session,
-                SaveState save when applied.Results[i].Code == ResultCode.WaitsForCapacity => save.Lease.Session,
+                SaveCommand save when save.EndsLease(applied.Results[i].Code) => save.Lease.Session,
+                DeferRun defer => defer.Lease.Session,
                 RunChildren parent when applied.Results[i].Code == ResultCode.Suspended => parent.Lease.Session,
                 _ => 0,
             });
@@ -223,6 +223,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             if (demand.MayHaveReadyJobs)
             {
                 _candidateQueues.Enqueue(demand.NamespaceId, demand);
+                jobs = options.DiskStatus.StopsLeases(demand.QualifiedName.Namespace) ? 0 : jobs;
                 demand.AddLeaseGrants(
                     engine, entry, jobs, share, session => IsFull(engine, entry, session),
                     (session, grant) => AddGrantCommand(entry, session, grant));

@@ -50,4 +50,16 @@ public interface IPayloadReader
     /// <summary>Returns a run's outcome, or a default record if it has not finished.</summary>
     /// <exception cref="CorruptRecordException">The record is corrupt.</exception>
     Task<OutcomeRecord> ReadOutcomeAsync(long seq);
+
+    /// <summary>Returns the values in the order of their keys, with a default record for each missing value.</summary>
+    /// <exception cref="CorruptRecordException">One of the records is corrupt, or is needed but missing.</exception>
+    Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys);
+
+    /// <summary>Returns the result or error that an outcome was written with, of which it may hold the start.</summary>
+    /// <exception cref="CorruptRecordException">The result's record is corrupt.</exception>
+    async ValueTask<ReadOnlyMemory<byte>> ReadResultAsync(OutcomeRecord outcome) =>
+        outcome is { State: RunState.Succeeded, ResultOrError.Length: > Limits.MaxInlineResultBytes }
+        && await ReadValuesAsync([new ValueKey(outcome.Seq, ValueKind.Result)]) is [{ Value.IsEmpty: false } whole]
+            ? whole.Value
+            : outcome.ResultOrError;
 }

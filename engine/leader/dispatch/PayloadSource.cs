@@ -40,22 +40,33 @@ internal sealed partial class PayloadSource(
 
         var jobs = new JobRecord[leases.Length];
         var missing = FillFromCache(leases, jobs);
-        while (missing.Length > 0 && isConnected())
+        while ((missing.Length > 0 || Array.Exists(resumed ?? [], IsUnread)) && isConnected())
         {
             try
             {
-                var read = await _readLimiter.RunAsync(ns, queue, () => reader.ReadJobsForDeliveryAsync(missing));
-                FillMissingJobs(leases, jobs, missing, read);
+                if (missing.Length > 0)
+                {
+                    var read = await _readLimiter.RunAsync(ns, queue, () => reader.ReadJobsForDeliveryAsync(missing));
+                    FillMissingJobs(leases, jobs, missing, read);
+                    missing = [];
+                }
+
+                await ReadStatesAsync(resumed ?? []);
                 break;
             }
             catch (Exception error)
             {
-                Log.CannotRead(logger, missing.Length, error);
+                Log.CannotRead(logger, leases.Length, error);
                 await Task.Delay(options.RetryDelay, time);
             }
         }
 
         finished?.ForEach(i => jobs[i] = default);
+        for (var i = 0; i < resumed?.Length; i++)
+        {
+            jobs[i] = IsUnread(resumed[i]) ? default : jobs[i];
+        }
+
         var runs = PairLeasesWithJobs(leases, jobs, resumed);
         var isComplete = runs.Length == leases.Length;
         return new DeliveredBlock(queue, queueName, namespaceName, isComplete ? firstToken : FencingToken.None, runs)
@@ -115,6 +126,24 @@ internal sealed partial class PayloadSource(
 
         return finished;
     }
+
+    private static bool IsUnread(ResumedRun? run) => run?.State is { StateKey: not null, State.IsEmpty: true };
+
+    // A state stays unread if its record is corrupt, or its job has finished or started over meanwhile.
+    private Task ReadStatesAsync(ResumedRun?[] resumed) => Task.WhenAll(resumed.Select(async (run, i) =>
+    {
+        try
+        {
+            if (IsUnread(run) && await reader.ReadValuesAsync([run!.State.StateKey!.Value]) is [var state])
+            {
+                resumed[i] = run with { State = run.State with { State = state.Value } };
+            }
+        }
+        catch (CorruptRecordException)
+        {
+            // The reader has reported it.
+        }
+    }));
 
     // Returns the saved state for each lease, or null if no job has any.
     private static ResumedRun?[]? ReadSavedStates(JobEngine engine, LeaseView[] leases)

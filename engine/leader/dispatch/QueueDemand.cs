@@ -51,9 +51,13 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
             Offer(session, session.GetMaxLeaseCount(entry.NowMs), leased);
         }
 
-        // Below this level no job has saved state, and older nodes could not apply the grant.
-        bool ReadsSavedState(LiveSession session) =>
-            session.ReadsSavedState && engine.FeatureLevel >= FeatureLevels.Version1;
+        // Below its level no job needs a capability, and older nodes could not apply the grant.
+        WorkerCapabilities GetCapabilities(LiveSession session) => engine.FeatureLevel switch
+        {
+            < FeatureLevels.Version1 => WorkerCapabilities.None,
+            FeatureLevels.Version1 => session.Capabilities & WorkerCapabilities.SavedState,
+            _ => session.Capabilities,
+        };
 
         void OfferSlots(bool toRejecters)
         {
@@ -63,7 +67,7 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
                 if (!session.IsGrantProposed && !session.HasNoFreeSlots
                     && session.HasRecentlyRejectedType(entry.NowMs) == toRejecters && !isFull(session)
                     && engine.Sessions.CanLeaseFromQueue(
-                        session.Number, queue, ExpectedJobCount, entry.NowMs, ReadsSavedState(session)))
+                        session.Number, queue, ExpectedJobCount, entry.NowMs, GetCapabilities(session)))
                 {
                     var leased = engine.Sessions.CountLeases(session.Number) - entry.CountLeasesFreedBy(session.Number);
                     _prefetchCandidateSessions.Add((session, Math.Max(leased, session.SlotCount)));
@@ -78,13 +82,20 @@ internal sealed class QueueDemand(uint queue, uint namespaceId, (string Namespac
             Invariant.Holds(window <= Limits.MaxLeasesPerSession);
             for (var i = 0; i < MaxSessionGrantsPerEntry && window > leased && jobsLeft > 0 && grantsLeft > 0; i++)
             {
-                addGrant(session, ReadsSavedState(session)
-                    ? new GrantResumableLeases(session.Number, session.SlotCount, window, session.MaxLeasedBytes)
-                    : new GrantLeases(session.Number, session.SlotCount, window, session.MaxLeasedBytes));
+                addGrant(session, CreateGrant(session, window, GetCapabilities(session)));
                 var granted = Math.Min(window - leased, Limits.MaxRunsPerGrant);
                 (jobsLeft, leased) = (jobsLeft - granted, leased + granted);
                 grantsLeft--;
             }
         }
     }
+
+    private static GrantLeases CreateGrant(LiveSession session, int window, WorkerCapabilities capabilities) =>
+        (session.Number, session.SlotCount, session.MaxLeasedBytes, capabilities) switch
+        {
+            (var number, var slots, var bytes, WorkerCapabilities.None) => new(number, slots, window, bytes),
+            (var number, var slots, var bytes, WorkerCapabilities.SavedState) =>
+                new GrantResumableLeases(number, slots, window, bytes),
+            var (number, slots, bytes, _) => new GrantCapableLeases(number, slots, window, bytes, capabilities),
+        };
 }

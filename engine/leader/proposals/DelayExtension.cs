@@ -12,7 +12,7 @@ internal static class DelayExtension
     {
         _ when lagMs <= 0 => command,
         AckRuns ack => ack with { Items = Array.ConvertAll(ack.Items, item => Extend(item, lagMs)) },
-        SaveState { Suspension: { } wait } save => save with { Suspension = Extend(wait, lagMs) },
+        SaveCommand { Suspension: { } wait } save => save with { Suspension = Extend(wait, lagMs) },
         _ => command,
     };
 
@@ -30,7 +30,7 @@ internal static class DelayExtension
 
     private static Suspension Extend(Suspension wait, long lagMs) => wait with
     {
-        MinMs = Math.Min(wait.MinMs + lagMs, Limits.MaxSuspensionMs),
-        TimeoutMs = Math.Min(wait.TimeoutMs + lagMs, Limits.MaxSuspensionMs),
+        MinMs = Math.Min(wait.MinMs + lagMs, wait.MaxTimeoutMs),
+        TimeoutMs = Math.Min(wait.TimeoutMs + lagMs, wait.MaxTimeoutMs),
     };
 }

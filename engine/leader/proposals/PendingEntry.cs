@@ -62,7 +62,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer, lo
 
     /// <summary>
     /// Adds a client command; returns false if it does not fit. The first client command in an entry is always
-    /// accepted, and is split if it is too large. An encoding error fails only that command.
+    /// accepted, and is split or enlarges the entry if it is too large. An encoding error fails only that command.
     /// </summary>
     public bool TryAddClientProposal(Proposal proposal)
     {
@@ -114,6 +114,11 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer, lo
 
             if (!proposal.TryHalveCommand())
             {
+                if (TryEncodeProposal(proposal, BytesReservedForLeaderCommands, mayEnlargeEntry: true))
+                {
+                    return true;
+                }
+
                 // The leader's own commands are bounded, so for them this is a bug.
                 throw proposal.Caller == EntryHeader.LeaderCallerName
                     ? new InvalidOperationException(
@@ -125,12 +130,13 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer, lo
         return true;
     }
 
-    private bool TryEncodeProposal(Proposal proposal, int reservedBytes)
+    private bool TryEncodeProposal(Proposal proposal, int reservedBytes, bool mayEnlargeEntry = false)
     {
         var (targets, lengthBefore) = (CountWaitTargets(proposal.Command), writer.Length);
         if (_waitTargetCount + targets > MaxWaitTargetsPerEntry
             || !writer.TryAdd(
-                proposal.Id, proposal.Caller, DelayExtension.Apply(proposal.Command, LagMs), reservedBytes))
+                proposal.Id, proposal.Caller, DelayExtension.Apply(proposal.Command, LagMs), reservedBytes,
+                mayEnlargeEntry))
         {
             return false;
         }
@@ -165,7 +171,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer, lo
             case ReleaseRuns release:
                 AddFreedLeases(release.Session, release.Runs.Length);
                 break;
-            case SaveState { Suspension: not null } suspend:
+            case SaveCommand { Suspension: not null } suspend:
                 AddFreedLeases(suspend.Lease.Session, 1);
                 break;
         }
@@ -177,7 +183,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer, lo
     private static int CountWaitTargets(Command command) => command switch
     {
         SubmitJobs submit => submit.Jobs.Sum(static job => job.Dependencies?.Targets.Length ?? 0),
-        SaveState save => save.Suspension?.Targets.Length ?? 0,
+        SaveCommand save => save.Suspension?.Targets.Length ?? 0,
         _ => 0,
     };
 

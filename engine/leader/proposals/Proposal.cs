@@ -64,6 +64,8 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         CancelJobs or RequeueJobs or RescheduleJobs or MoveJobs or DeleteJobs or ChangeSchedules =>
             BytesPerChangedItem * command.CountItems(),
         SaveState save => save.State.Length + (BytesPerWaitTarget * (save.Suspension?.Targets.Length ?? 0)),
+        SaveStep save => save.Value.Length + (BytesPerWaitTarget * (save.Suspension?.Targets.Length ?? 0)),
+        SendSignal signal => signal.Value.Length,
         _ => 0,
     };
 

@@ -37,8 +37,8 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>See <see cref="WorkerHello.IsPolling"/>.</summary>
     public bool IsPolling { get; set; }
 
-    /// <summary>See <see cref="WorkerHello.ReadsSavedState"/>.</summary>
-    public bool ReadsSavedState { get; set; }
+    /// <summary>See <see cref="WorkerHello.Capabilities"/>.</summary>
+    public WorkerCapabilities Capabilities { get; set; }
 
     /// <summary>See <see cref="WorkerHello.DeclaredSlotCount"/>.</summary>
     public int? DeclaredSlotCount { get; set; }

@@ -29,7 +29,7 @@ internal sealed partial class SessionTracker
         (session.Address, session.DeclaredSlotCount) = (hello.Address ?? caller, hello.DeclaredSlotCount);
         (session.JobTypes, session.IsPolling) = (hello.JobTypes, hello.IsPolling);
         session.IsSinglePoll = hello.IsSinglePoll;
-        session.ReadsSavedState = hello.ReadsSavedState;
+        session.Capabilities = hello.Capabilities;
         session.Connection = new SessionConnection(this, session, CreateSendQueue(session, sink), index)
         {
             IsResumed = true,

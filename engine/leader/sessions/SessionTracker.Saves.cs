@@ -5,10 +5,11 @@ namespace Sched.Leader;
 /// <summary>Saves, suspensions and children, which streaming and polling workers send as separate requests.</summary>
 internal sealed partial class SessionTracker
 {
-    public Task<Result> SaveStateAsync(SessionId id, SaveState save) => ProposeForLeaseAsync(
-        id, save.Lease, lease => save with { Lease = lease },
-        code => code == ResultCode.WaitsForCapacity
-            || (save.Suspension is not null && code is ResultCode.Done or ResultCode.Duplicate));
+    public Task<Result> SaveStateAsync(SessionId id, SaveCommand save) =>
+        ProposeForLeaseAsync(id, save.Lease, lease => save with { Lease = lease }, save.EndsLease);
+
+    public Task<Result> DeferAsync(SessionId id, LeaseRef lease) => ProposeForLeaseAsync(
+        id, lease, static lease => new DeferRun(lease), static code => code == ResultCode.WaitsForCapacity);
 
     public Task<Result> RunChildrenAsync(SessionId id, RunChildren request) => ProposeForLeaseAsync(
         id, request.Lease, lease => request with { Lease = lease }, static code => code == ResultCode.Suspended);

@@ -56,7 +56,7 @@ internal sealed partial class SessionTracker
             StartedLeaseTokens = session.StartedLeaseTokens,
             HasReportedToLeader = session.HasConnected,
             IsAbandoned = session.IsAbandoned,
-            ReadsSavedState = session.ReadsSavedState,
+            Capabilities = session.Capabilities,
         };
     }
 }

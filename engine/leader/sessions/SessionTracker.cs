@@ -278,7 +278,7 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
         (session.Address, session.JobTypes) = (hello.Address ?? caller, hello.JobTypes);
         (session.IsPolling, session.IsSinglePoll) = (hello.IsPolling, hello.IsSinglePoll);
         session.DeclaredSlotCount = hello.DeclaredSlotCount;
-        session.ReadsSavedState = hello.ReadsSavedState;
+        session.Capabilities = hello.Capabilities;
         session.Connection = new SessionConnection(this, session, CreateSendQueue(session, sink), applied.LogIndex)
         {
             LostLeaseTokens = hello.HeldTokens,

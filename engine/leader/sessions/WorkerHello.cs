@@ -60,6 +60,6 @@ public sealed record WorkerHello(
     /// <summary>Strict queue order: a queue is served only when all earlier queues are empty.</summary>
     public bool HasStrictQueueOrder { get; init; }
 
-    /// <summary>True if the worker passes saved state to its handlers. Other workers get no job that has any.</summary>
-    public bool ReadsSavedState { get; init; }
+    /// <summary>What the worker passes to its handlers. It gets no job that has anything else.</summary>
+    public WorkerCapabilities Capabilities { get; init; }
 }

@@ -67,10 +67,17 @@ public sealed class WorkerSessions
 
     /// <summary>Saves a job's state, or suspends the job. Sets the session number of the command's lease.</summary>
     /// <exception cref="FeatureNotEnabledException">The cluster's feature level is too low.</exception>
-    public async Task<Result> SaveStateAsync(SessionId session, SaveState save)
+    public async Task<Result> SaveStateAsync(SessionId session, SaveCommand save)
     {
         await _whenServing();
         return await _sessionTracker.SaveStateAsync(session, save);
+    }
+
+    /// <summary>Ends a lease until there is space again. Sets the lease's session number.</summary>
+    public async Task<Result> DeferAsync(SessionId session, LeaseRef lease)
+    {
+        await _whenServing();
+        return await _sessionTracker.DeferAsync(session, lease);
     }
 
     /// <summary>Admits a job's children, or suspends the job. Sets the session number of the command's lease.</summary>

@@ -20,8 +20,8 @@ public sealed record WorkerView(uint SessionNumber, string Address, IReadOnlyLis
     /// <summary>The tokens of runs whose handlers have started.</summary>
     public required IReadOnlySet<long> StartedLeaseTokens { get; init; }
 
-    /// <summary>See <see cref="WorkerHello.ReadsSavedState"/>.</summary>
-    public bool ReadsSavedState { get; init; }
+    /// <summary>See <see cref="WorkerHello.Capabilities"/>.</summary>
+    public WorkerCapabilities Capabilities { get; init; }
 
     /// <summary>False until the worker has reached this leader and listed its started handlers.</summary>
     public bool HasReportedToLeader { get; init; }

@@ -9,8 +9,9 @@ namespace Sched.Server.Jobs;
 /// <summary>Reads a job's groups of children and their outcomes. Use it after a read barrier.</summary>
 internal sealed class FamilyReader(Replica node)
 {
-    // With the largest results, a page has 1 MiB.
+    // With results of 4 KiB, that is 1 MiB. Larger results end the page at that size.
     private const int MaxOutcomesPerPage = 256;
+    private const int MaxPageBytes = MaxOutcomesPerPage * Limits.MaxInlineResultBytes;
 
     private const int MaxGroupsListed = 100;
     private const int MaxFailuresListed = 10;
@@ -19,25 +20,33 @@ internal sealed class FamilyReader(Replica node)
     /// <exception cref="Grpc.Core.RpcException">The lease has ended, or the group has not finished.</exception>
     public async Task<ListChildOutcomesResponse> ListOutcomesAsync(LeaseHandle lease, string name, int firstIndex)
     {
-        var children = node.Host.Read(engine =>
+        var (children, areWhole) = node.Host.Read(engine =>
             lease.FindRun(engine) is null ? throw ResumeErrors.LeaseLost(lease.Token).ToException()
             : engine.Families.FindGroup(lease.JobSeq, name) is not { IsFinished: true } group
                 ? throw ResumeErrors.GroupNotFinished(name).ToException()
-            : engine.Families.ListChildren(group, firstIndex, MaxOutcomesPerPage)
-                .Select(child => (child.Seq, Outcome: ToOutcome(engine, group, child))).ToArray());
+            : (engine.Families.ListChildren(group, firstIndex, MaxOutcomesPerPage)
+                .Select(child => (child.Seq, Outcome: ToOutcome(engine, group, child))).ToArray(),
+                group.ReturnsWholeResults));
         var successes = Array.FindAll(children, static each => each.Outcome.Status == V1.TargetStatus.TargetSucceeded);
         var records = successes.Length == 0
             ? []
             : await node.RecordReader.ReadOutcomesAsync(Array.ConvertAll(successes, static each => each.Seq));
+        var (page, bytes, next) = (new ListChildOutcomesResponse(), 0, 0);
+        foreach (var (_, outcome) in children.TakeWhile(_ => bytes < MaxPageBytes))
+        {
+            if (outcome.Status == V1.TargetStatus.TargetSucceeded && records[next++] is var record)
+            {
+                (outcome.Result, outcome.ResultTruncated) = StoredResult.Decode(
+                    areWhole ? await node.RecordReader.ReadResultAsync(record) : record.ResultOrError);
+            }
+
+            page.Outcomes.Add(outcome);
+            bytes += outcome.Result.Length;
+        }
 
         // The results are kept only while the parent can run again, which may have ended during the read.
         ApiErrors.ThrowIf(node.Host.Read(lease.FindRun) is null ? ResumeErrors.LeaseLost(lease.Token) : null);
-        foreach (var ((_, outcome), record) in successes.Zip(records))
-        {
-            (outcome.Result, outcome.ResultTruncated) = StoredResult.Decode(record.ResultOrError);
-        }
-
-        return new ListChildOutcomesResponse { Outcomes = { children.Select(static each => each.Outcome) } };
+        return page;
     }
 
     /// <summary>Adds a job's groups. Of children that the caller cannot see, it adds only the counts.</summary>

@@ -15,9 +15,9 @@ internal static class FamilyWaitReason
     {
         FamilyWait.Children => node.Host.Read(engine => ExplainChildren(FindAwaitedGroup(engine, seq))),
         FamilyWait.Capacity => node.Host.Read(engine => ExplainCapacity(engine, ns, seq)),
-        _ => $"The cluster could not accept its children, so it tries again {when}. "
+        _ => $"The cluster had no room for its next step or its children, so it tries again {when}. "
             + (node.GetNewWorkRejection(ns, isForChildren: true)?.Message
-                ?? "Either the cluster was full, or they exceed the namespace's quota of queues, its limit of retry "
+                ?? "Either the cluster was full, or the children exceed the namespace's quota of queues, its limit of retry "
                 + "policies or its share of wait references. To see the quotas, run: schedctl namespace list"),
     };
 

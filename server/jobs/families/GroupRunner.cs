@@ -120,7 +120,7 @@ internal sealed class GroupRunner(Replica node, Caller caller, LeaseHandle lease
 
     // Each of the other children needs at least the room for its result.
     private long GetGroupQuotaBytes(long ownBytes) => request.Jobs.Count == request.Count ? ownBytes
-        : request.QuotaBytes >= ownBytes + ((long)(request.Count - request.Jobs.Count) * Limits.MaxResultBytes)
+        : request.QuotaBytes >= ownBytes + ((long)(request.Count - request.Jobs.Count) * Limits.MaxInlineResultBytes)
             ? request.QuotaBytes
         : throw ChildErrors.WrongQuotaBytes().ToException();
 

@@ -4,7 +4,7 @@ using Limits = Sched.Engine.Limits;
 
 namespace Sched.Server.Jobs;
 
-/// <summary>Validates and converts the fields for saved state, suspensions and dependents.</summary>
+/// <summary>Validates and converts the fields for saved state, steps, signals, suspensions and dependents.</summary>
 internal static class ResumeRequests
 {
     public static ApiError? ValidateJob(string field, JobSpec job) =>
@@ -23,9 +23,7 @@ internal static class ResumeRequests
             : ApiErrors.InvalidField($"{field}.after", $"{what} cannot have dependencies. Omit it.");
 
     public static ApiError? ValidateSave(SaveStateRequest request) =>
-        (request.Number < 1
-            ? ApiErrors.InvalidField("number", "it must be 1 for a lease's first save, and higher for each later save.")
-            : null)
+        ValidateNumber(request.Number)
         | (request.State.Length > FieldRanges.SaveStateRequest.StateLength.Max
             ? ApiErrors.InvalidField(
                 "state",
@@ -34,6 +32,34 @@ internal static class ResumeRequests
             : null)
         | FieldValidator.ValidateKey("step", request.Step)
         | (request.Wait is { } wait ? ValidateSuspension(wait) : null);
+
+    public static ApiError? ValidateSave(SaveStepRequest request) => ValidateNumber(request.Number)
+        | (request.Step is { } step
+            ? ValidateName("step.name", step.Name) | ToError("step.value", FieldRules.CheckValue(step.Value.Span))
+            : null)
+        | (request.Wait is { } wait ? ValidateSuspension(wait) : null)
+        | (request.Sleep is null || Times.IsValid(request.Sleep) ? null : InvalidDuration("sleep"))
+        | (request.Signal?.Timeout is { } limit && !Times.IsValid(limit) ? InvalidDuration("signal.timeout") : null)
+        | (request is { Step: null, SuspensionCase: SaveStepRequest.SuspensionOneofCase.None }
+            or { Step.State: StepState.StepStarted, SuspensionCase: SaveStepRequest.SuspensionOneofCase.None }
+            or { Step.State: StepState.StepFinished, Wait: null, Signal: null }
+            or { Step.State: StepState.StepWaiting, Wait: not null }
+            or { Step.State: StepState.StepWaiting, Signal: not null }
+            ? null
+            : ApiErrors.InvalidField(
+                "step.state",
+                "use STEP_WAITING with 'wait' or 'signal', STEP_FINISHED with 'sleep', and otherwise STEP_STARTED or "
+                    + "STEP_FINISHED."));
+
+    public static ApiError? ValidateSignal(SignalJobRequest request) => FieldValidator.ValidateId("id", request.Id)
+        | ValidateName("name", request.Name)
+        | ToError("value", FieldRules.CheckSignalValue(request.Value.Span));
+
+    /// <summary>The length of a sleep or of a wait for a signal.</summary>
+    /// <param name="duration">Null for no end.</param>
+    public static long GetTimeoutMs(Google.Protobuf.WellKnownTypes.Duration? duration) => duration is null
+        ? Engine.Suspension.Forever
+        : Math.Clamp(Times.ToMsRoundedUp(duration), Limits.MinSuspensionMs, Engine.Suspension.Forever);
 
     public static long GetTimeoutMs(Suspension wait) =>
         wait.Timeout is { } timeout ? Times.ToMsOrMinusOne(timeout) : Limits.DefaultSuspensionMs;
@@ -44,6 +70,19 @@ internal static class ResumeRequests
     /// <summary>Serializes a job's dependencies so that equivalent requests have the same content hash.</summary>
     public static byte[] Encode(Dependencies? after) =>
         after is null ? [] : new Dependencies(after) { OnFailure = GetFailurePolicy(after) }.ToByteArray();
+
+    private static ApiError? ValidateNumber(long number) => number < 1
+        ? ApiErrors.InvalidField("number", "it must be 1 for a lease's first save, and higher for each later save.")
+        : null;
+
+    private static ApiError? ValidateName(string field, string name) => name.Length == 0
+        ? ApiErrors.InvalidField(field, "it is missing.")
+        : FieldValidator.ValidateKey(field, name);
+
+    private static ApiError? ToError(string field, string? why) =>
+        why is null ? null : ApiErrors.InvalidField(field, why);
+
+    private static ApiError InvalidDuration(string field) => ApiErrors.InvalidField(field, "invalid duration.");
 
     private static ApiError? ValidateSuspension(Suspension wait) =>
         new TargetNames(wait.Jobs, wait.Batches).Validate("wait")

@@ -10,6 +10,11 @@ internal static class TargetWaitReason
     /// <param name="times">Formats the timeout.</param>
     public static string Explain(V1.Job job, WaitView wait, RelativeTimes times)
     {
+        if (wait.Targets.Length == 0)
+        {
+            return ExplainSleepOrSignal(job, times);
+        }
+
         var pending = wait.Targets.Count(static each => each.Status == TargetStatus.Pending);
         var progress = $"Unfinished: {pending} of {wait.Targets.Length}.";
         if (wait.Kind == WaitKind.Suspension)
@@ -24,6 +29,19 @@ internal static class TargetWaitReason
             && Array.Exists(wait.Targets, static each => each.Status == TargetStatus.Failed)
                 ? ExplainFailedDependency(job)
                 : $"It is waiting for its dependencies. {progress}";
+    }
+
+    private static string ExplainSleepOrSignal(V1.Job job, RelativeTimes times)
+    {
+        var end = job.DueAt is null ? null : times.FormatTimeUntil(Times.ToMsRoundedUp(job.DueAt) - times.EpochUnixMs);
+        return job.WaitsForSignal.Length == 0
+            ? $"It is sleeping in step '{job.Step}', and continues {end ?? "only if it is rescheduled"}. "
+                + $"{JobWaitReason.RunNowAdvice} "
+                + ShellCommand.For(job.Spec.Id, job.Namespace, "job reschedule --due +0s")
+            : $"It is waiting for the signal '{job.WaitsForSignal}'. "
+                + (end is null ? "The wait has no timeout. " : $"The wait times out {end}. ")
+                + $"To send it: {ShellCommand.Of(job.Namespace, "job signal")} "
+                + ShellCommand.Arguments([job.Spec.Id, job.WaitsForSignal]);
     }
 
     private static string ExplainFailedDependency(V1.Job job) =>

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Sched.Engine;
 using Sched.Server.Membership;
 using Sched.V1;
@@ -9,16 +8,16 @@ namespace Sched.Server.Jobs;
 internal sealed class WaitReader(Replica node)
 {
     private const int MaxWaitersListed = 100;
+    private const int MaxResultBytesPerResponse = 8 << 20;
 
     /// <summary>Adds these details to a job. Omits the jobs and batches that the caller cannot see.</summary>
     public async Task AddWaitDetailsAsync(Job message, long seq, Caller caller, long epochUnixMs)
     {
         var (saved, wait) = node.Host.Read(engine => (engine.SavedStates.Find(seq), FindCurrentWait(engine, seq)));
         message.AwaitedBy.Add(await ListWaiterIdsAsync(new WaitTarget(seq, IsBatch: false), caller));
-        if (saved is { HasState: true } && !message.Deleted)
+        if (saved is { HasState: true } or { HasSignals: true } && !message.Deleted)
         {
-            (message.SavedState, message.Step) = (ByteString.CopyFrom(saved.State.Span), saved.Step);
-            message.Steps.Add(StepParser.Parse(saved.State));
+            await new StepReader(node, saved).AddDetailsAsync(message);
         }
 
         if (wait is null || message.State != JobState.Scheduled)
@@ -62,8 +61,9 @@ internal sealed class WaitReader(Replica node)
         }
 
         var response = new ListAwaitedResponse { TimedOut = suspension is { HasTimedOut: true } };
-        response.Dependencies.Add(await ReadOutcomesAsync(dependencies?.Targets ?? []));
-        response.Targets.Add(await ReadOutcomesAsync(suspension?.Targets ?? []));
+        var targets = await ReadOutcomesAsync([.. dependencies?.Targets ?? [], .. suspension?.Targets ?? []]);
+        response.Dependencies.Add(targets.Take(dependencies?.Targets.Length ?? 0));
+        response.Targets.Add(targets.Skip(response.Dependencies.Count));
         return response;
     }
 
@@ -87,14 +87,15 @@ internal sealed class WaitReader(Replica node)
         var targets = new List<AwaitedTarget>(views.Length);
         foreach (var chunk in views.Chunk(Storage.StoreReaders.MaxReaders))
         {
-            targets.AddRange(await Task.WhenAll(chunk.Select(ReadOutcomeAsync)));
+            var hasRoom = targets.Sum(static each => each.Result.Length) < MaxResultBytesPerResponse;
+            targets.AddRange(await Task.WhenAll(chunk.Select(view => ReadOutcomeAsync(view, hasRoom))));
         }
 
         return targets;
     }
 
     // The records are pinned, so retention does not apply. The status is frozen, but the job may have run again since.
-    private async Task<AwaitedTarget> ReadOutcomeAsync(TargetView view)
+    private async Task<AwaitedTarget> ReadOutcomeAsync(TargetView view, bool isResultWhole)
     {
         if (view.Target.IsBatch)
         {
@@ -115,7 +116,8 @@ internal sealed class WaitReader(Replica node)
         }
         else if (view.Status == Engine.TargetStatus.Succeeded)
         {
-            (target.Result, target.ResultTruncated) = StoredResult.Decode(outcome.ResultOrError);
+            (target.Result, target.ResultTruncated) = StoredResult.Decode(
+                isResultWhole ? await node.RecordReader.ReadResultAsync(outcome) : outcome.ResultOrError);
         }
 
         return target;

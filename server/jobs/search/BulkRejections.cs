@@ -29,6 +29,7 @@ internal static class BulkRejections
             UndoSkipReason.CancelledAgain => ("CANCELLED_AGAIN", "Another request has cancelled these jobs too."),
             UndoSkipReason.HasDependencies => ("HAS_DEPENDENCIES", "These jobs depend on other jobs or batches."),
             UndoSkipReason.HasDependents => ("HAS_DEPENDENTS", "Other jobs have waited for these jobs."),
+            UndoSkipReason.HadSignals => ("HAD_SIGNALS", "The cancel has discarded the signals of these jobs."),
             UndoSkipReason.InBatch => ("IN_BATCH", "These jobs belong to batches."),
             UndoSkipReason.InFamily => ("IN_FAMILY", "These jobs are parents or children."),
             UndoSkipReason.ScheduleRun => ("SCHEDULE_RUN", "These jobs are runs of schedules."),

@@ -31,6 +31,12 @@ internal sealed partial class JobEndpoint
                         ?? throw CreateJobNotFoundException(request.Id);
                     (job.Spec.Payload, job.Spec.OnSuccess, job.Spec.OnDead) = (ByteString.Empty, null, null);
                     job.SavedState = ByteString.Empty;
+                    job.Signals.Clear();
+                    foreach (var step in job.Steps)
+                    {
+                        step.Value = ByteString.Empty;
+                    }
+
                     return job;
                 },
                 static job => (job.State, job.Attempts, job.FencingToken, job.Cancelling, job.Prefetched, job.DueAt,

@@ -32,6 +32,7 @@ internal readonly record struct SeatRequest(AdmissionClass Class, int Items = 1)
         RunChildrenRequest children => 1 + children.Jobs.Sum(CountJobs),
         OpenBatchRequest open => 1 + CountJobs(open.OnSuccess) + CountJobs(open.OnFinish),
         SaveStateRequest save => 1 + (save.Wait is { } wait ? wait.Jobs.Count + wait.Batches.Count : 0),
+        SaveStepRequest save => 1 + (save.Wait is { } wait ? wait.Jobs.Count + wait.Batches.Count : 0),
         WorkerMessage message => 1 + (message.Ack?.Count ?? 0) + (message.Ack?.Items.Count ?? 0)
             + (message.Release?.Items.Count ?? 0) + (message.Started?.Tokens.Count ?? 0),
         _ => ListsByRequestType[request.Descriptor].Sum(list => ((ICollection)list.GetValue(request)).Count),

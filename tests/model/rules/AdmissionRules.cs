@@ -127,7 +127,7 @@ internal sealed class AdmissionRules(ModelState state)
     private bool FitsShares(ModelClaim claim, int rows, long references)
     {
         var space = claim.Run.Queue.Namespace;
-        return FitsShare(claim.Limits.SavedStates, rows, space, CountSavedStates)
+        return (state.FeatureLevel >= 3 || FitsShare(claim.Limits.SavedStates, rows, space, CountSavedStates))
             && FitsShare(claim.Limits.WaitReferences, references, space, CountReferences);
     }
 

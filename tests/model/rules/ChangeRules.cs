@@ -69,7 +69,7 @@ internal sealed class ChangeRules(ModelState state)
                 : RequeueFinished(run, dueMs, isDelay: true, acceptsDoubleRun, startsOver);
         }
 
-        if (startsOver && run.Suspension is { HasEnded: false })
+        if (startsOver && run.Suspension is { HasEnded: false, Targets.Count: > 0 })
         {
             return ResultCode.InvalidState;
         }
@@ -82,6 +82,10 @@ internal sealed class ChangeRules(ModelState state)
             var minimumLeftMs = (run.Suspension?.NotBeforeMs ?? state.SteadyMs) - state.SteadyMs;
             state.NoteRequeue(run, startsOver);
             PutAt(run, Math.Max(dueMs, state.ClockMs + minimumLeftMs), isDelay: true);
+        }
+        else if (startsOver && run.Saved?.Signals.Count > 0)
+        {
+            state.Waits.NoteRequeue(run, startsOver);
         }
 
         return ResultCode.Done;

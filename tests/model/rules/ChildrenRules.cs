@@ -72,13 +72,13 @@ internal sealed class ChildrenRules(
     };
 
     // Adds up what the family would hold in an otherwise empty namespace, which gets half of each cluster-wide limit.
-    private static FamilyLimit FindExceededLimit(RunChildren request, ModelRun parent)
+    private FamilyLimit FindExceededLimit(RunChildren request, ModelRun parent)
     {
         var (quotas, shared) = (parent.Queue.Space.Limits, request.ResumeLimits);
         var own = parent.Saved?.Groups ?? [];
         ModelGroup[] groups = [.. parent.Path.SelectMany(static run => run.Saved?.Groups ?? [])];
         var jobs = request.Count + groups.Sum(static group => group.IsFinished ? 0 : group.Request.Count);
-        var bytes = request.QuotaBytes + (4_096 * parent.Path.Count(static run => run.HasSavedState)) + groups.Sum(
+        var bytes = request.QuotaBytes + parent.Path.Sum(static run => run.Saved?.QuotaBytes ?? 0) + groups.Sum(
             static group => Math.Max(4_096 * group.Request.Count, group.IsFinished ? 0 : group.Request.QuotaBytes));
         var references = groups.Select(static group => group.Request).Append(request)
             .Sum(static each => ModelGroup.ReferencesOf(each.Count));
@@ -87,7 +87,7 @@ internal sealed class ChildrenRules(
             : own.Sum(static group => group.Request.Count) + request.Count > 100_000 ? FamilyLimit.Children
             : jobs > quotas.Jobs ? FamilyLimit.Jobs
             : bytes > quotas.PayloadBytes ? FamilyLimit.Bytes
-            : parent.Path.Length > (shared.SavedStates + 1) / 2 ? FamilyLimit.SavedStates
+            : state.FeatureLevel < 3 && parent.Path.Length > (shared.SavedStates + 1) / 2 ? FamilyLimit.SavedStates
             : references > (shared.WaitReferences + 1) / 2 ? FamilyLimit.WaitReferences
             : FamilyLimit.None;
     }
@@ -144,10 +144,7 @@ internal sealed class ChildrenRules(
 
         if (request.Action == ChildrenAction.RetryLater)
         {
-            var delayMs = parent.LastRetry is { } last ? Math.Min(2 * last.DelayMs, 300_000) : 10_000;
-            parent.LastRetry = (parent.Token, delayMs);
-            _moves.Suspend(parent, delayMs);
-            (parent.FirstDueMs, parent.LatenessMs) = (state.ClockMs + delayMs, 0);
+            _moves.RetryLater(parent);
             return (ResultCode.Suspended, 0);
         }
 

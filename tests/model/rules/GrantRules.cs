@@ -33,7 +33,7 @@ internal sealed class GrantRules(ModelState state)
             return;
         }
 
-        session.ReadsSavedState = grant is GrantResumableLeases;
+        session.Capabilities = grant.Capabilities;
         var credit = new Credit(grant, session, EnforcesStartDeadlines);
         Array.ForEach(result.Items, item => Expire(item, session));
         for (var granted = 0L; granted < result.ReturnValue;)

@@ -51,7 +51,8 @@ internal sealed class QuarantineRules(ModelState state)
     /// <summary>True if the run must not be granted to this session and should be left for another one.</summary>
     public bool MustPass(ModelSession session, ModelRun run) =>
         IsRetryForAnother(session, run) || (StartsOnce(run) && MayNotRisk(session, run.Queue))
-        || (run.HasStateOrGroups && !session.ReadsSavedState) || run.IsHeld;
+        || (run.HasStateOrGroups && !session.Capabilities.HasFlag(WorkerCapabilities.SavedState))
+        || (run.Saved?.Steps.Count > 0 && !session.Capabilities.HasFlag(WorkerCapabilities.Steps)) || run.IsHeld;
 
     /// <summary>
     /// Marks the runs that the engine may have skipped when granting to this session. The model no longer knows their
@@ -64,7 +65,8 @@ internal sealed class QuarantineRules(ModelState state)
             && session.Queues.Any(queue => HasAnotherSession(session, queue) || MayNotRisk(session, queue));
         var mayHold = session.Queues.Any(static queue => queue.Space.Marks.Count > 0)
             || state.Groups.Exists(static group => group.Stage == GroupStage.Cancelling);
-        if (!mayPassForFailures && !mayHold && (session.ReadsSavedState || state.Waits.Holders.Count == 0))
+        if (!mayPassForFailures && !mayHold
+            && (session.Capabilities.HasFlag(WorkerCapabilities.Steps) || state.Waits.Holders.Count == 0))
         {
             return;
         }

@@ -153,6 +153,15 @@ internal sealed class ReturnTransitions(ModelState state)
         Wait(run, timeoutMs);
     }
 
+    /// <summary>Suspends the run because the cluster is full, each time for twice as long.</summary>
+    public void RetryLater(ModelRun run)
+    {
+        var delayMs = run.LastRetry is { } last ? Math.Min(2 * last.DelayMs, 300_000) : 10_000;
+        run.LastRetry = (run.Token, delayMs);
+        Suspend(run, delayMs);
+        (run.FirstDueMs, run.LatenessMs) = (state.ClockMs + delayMs, 0);
+    }
+
     /// <summary>Suspends the run without a timeout, until <see cref="Resume"/>.</summary>
     public void Park(ModelRun run) => Suspend(run, ModelRun.HeldMs - state.ClockMs);
 

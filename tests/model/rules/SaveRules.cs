@@ -9,17 +9,22 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
 {
     private readonly ReturnTransitions _moves = new(state);
 
-    public void Check(SaveState save, Result result)
+    public void Check(SaveCommand save, Result result)
     {
-        var run = state.FindLeased(save.Lease);
-        var code = !IsInBounds(save) ? ResultCode.OutOfBounds
+        var (run, isInBounds) = (state.FindLeased(save.Lease), IsInBounds(save));
+        if (save is SaveStep { Status: StepStatus.AwaitsSignal } && run?.Saved?.Signals.ContainsKey(save.Step) == true)
+        {
+            save = save with { Suspension = null };
+        }
+
+        var suspended = save is SaveStep { Suspension: not null } ? ResultCode.Suspended : (ResultCode?)null;
+        var code = !isInBounds ? ResultCode.OutOfBounds
             : run is not null ? RejectionOf(save, run)
-            : IsRepeatedSuspension(save) ? ResultCode.Duplicate
-            : state.FamilyWaitAfter(save.Lease) == FamilyWait.Capacity ? ResultCode.WaitsForCapacity
-            : ResultCode.LeaseLost;
+            : IsRepeatedSuspension(save) ? suspended ?? ResultCode.Duplicate
+            : CodeAfter(save.Lease);
         var isCancelling = run is { IsCancelling: true };
         code = code == ResultCode.Done && !AdmitOrSuspend(save, run!, result.Code) ? ResultCode.WaitsForCapacity : code;
-        Expect.Code(result, code);
+        Expect.Code(result, code == ResultCode.Done ? suspended ?? code : code);
         if (code is ResultCode.Done or ResultCode.Duplicate or ResultCode.WaitsForCapacity)
         {
             Expect.Number(result.ReturnValue, isCancelling ? 1 : 0, "The cancelling flag");
@@ -31,19 +36,55 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
         }
     }
 
-    private static bool IsInBounds(SaveState save) => save is
+    public void Check(DeferRun defer, Result result)
     {
-        Number: >= 1,
-        State.Length: <= 4_096,
-        Step.Length: <= 128,
-        Suspension: null or { Targets.Length: >= 1 and <= 100, TimeoutMs: >= 1_000 and <= 30 * 86_400_000L },
-    };
+        var run = state.FindLeased(defer.Lease);
+        var startsOnce = run is { IsAtMostOnce: true } or { Policy.MaxAttempts: 1 };
+        Expect.Code(
+            result,
+            run is null ? CodeAfter(defer.Lease) : startsOnce ? ResultCode.SingleAttempt : ResultCode.WaitsForCapacity);
+        if (run is { IsCancelling: true } && !startsOnce)
+        {
+            state.Finish(run, RunState.Cancelled);
+        }
+        else if (run is not null && !startsOnce)
+        {
+            _moves.RetryLater(run);
+        }
+    }
 
-    private bool IsRepeatedSuspension(SaveState save) => save.Suspension is not null
+    // The generators give each kind of step the suspension that belongs to it.
+    private static bool IsInBounds(SaveCommand save) => save is { Number: >= 1, Step.Length: <= 128 }
+        and (SaveState { State.Length: <= 4_096 } or SaveStep)
+        and ({ Suspension: null or { Targets.Length: >= 1 and <= 100, TimeoutMs: >= 1_000 and <= 30 * 86_400_000L } }
+            or SaveStep { Suspension: { Targets: [], TimeoutMs: >= 1_000 } });
+
+    // Returns whether the step is progress.
+    private static bool AddStep(ModelSavedState saved, SaveStep step)
+    {
+        var replaced = saved.Steps is [.., var last] && last.Step == step.Step ? last : null;
+        saved.Steps.RemoveRange(saved.Steps.Count - (replaced is null ? 0 : 1), replaced is null ? 0 : 1);
+        saved.Steps.Add(step with { Value = step.Value.ToArray() });
+        if (step.Status == StepStatus.AwaitsSignal)
+        {
+            saved.Signals.TryAdd(step.Step, []);
+        }
+
+        return step.Status is StepStatus.Finished or StepStatus.AwaitsSignal
+            || (step is { Status: StepStatus.Started, Value.IsEmpty: false }
+                && replaced?.Value.Span.SequenceEqual(step.Value.Span) != true);
+    }
+
+    private ResultCode CodeAfter(LeaseRef lease) => state.FamilyWaitAfter(lease) is var wait
+        && (wait == FamilyWait.Capacity || (wait == FamilyWait.Retry && state.FeatureLevel >= 3))
+            ? ResultCode.WaitsForCapacity
+            : ResultCode.LeaseLost;
+
+    private bool IsRepeatedSuspension(SaveCommand save) => save.Suspension is not null
         && state.Runs.GetValueOrDefault(save.Lease.Seq)?.Saved is { SuspendToken.IsNone: false } saved
         && saved.SuspendToken == save.Lease.Token && saved.LastSave?.Number == save.Number;
 
-    private ResultCode RejectionOf(SaveState save, ModelRun run)
+    private ResultCode RejectionOf(SaveCommand save, ModelRun run)
     {
         if (run.IsAtMostOnce || run.Policy.MaxAttempts == 1)
         {
@@ -59,11 +100,12 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
     }
 
     // Only a first save and a suspension need capacity.
-    private bool AdmitOrSuspend(SaveState save, ModelRun run, ResultCode actual)
+    private bool AdmitOrSuspend(SaveCommand save, ModelRun run, ResultCode actual)
     {
         var need = new CapacityNeed(0, 0, ModelWaits.ReferencesOf(save.Suspension?.Targets ?? []));
-        return (run.Saved is not null && save.Suspension is null)
-            || admission.AdmitOrSuspend(new ModelClaim(run.Path, need, save.ResumeLimits), actual == ResultCode.Done);
+        var isAdmitted = actual is ResultCode.Done or ResultCode.Suspended;
+        return (run.Saved is not null && save.Suspension is null or { Targets: [] })
+            || admission.AdmitOrSuspend(new ModelClaim(run.Path, need, save.ResumeLimits), isAdmitted);
     }
 
     private ResultCode RejectionOf(WaitTarget[] targets, ModelRun run) =>
@@ -77,16 +119,19 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
         || (state.FeatureLevel >= 3 && state.Keys.WaiterFor(run) == target)
         || (target.IsLive && run.Queue.Order.AppliesTo(run) && target.Queue == run.Queue && target.Key == run.Key);
 
-    private void Save(SaveState save, ModelRun run)
+    private void Save(SaveCommand save, ModelRun run)
     {
         var saved = run.Saved!;
-        if (save is { WithoutProgress: false, Suspension: null }
-            && !save.State.Span.SequenceEqual((saved.LastSave?.State ?? default).Span))
+        var isProgress = save is SaveState raw
+            ? raw is { WithoutProgress: false, Suspension: null } && !raw.State.Span.SequenceEqual(saved.State)
+            : save.Step != "" && AddStep(saved, (SaveStep)save);
+        if (isProgress)
         {
             ModelState.NoteProgress(run);
         }
 
-        saved.LastSave = save with { State = save.State.ToArray() };
+        (saved.LastSave, saved.Step) = (save, save is SaveStep { Step: "" } ? saved.Step : save.Step);
+        saved.State = (save as SaveState)?.State.ToArray() ?? saved.State;
         ModelState.MovePastFinishedGroups(run);
         ModelState.PrecedenceOf(run).NoteActivity(run.Path, state.SteadyMs);
         if (save.Suspension is not { } suspension)
@@ -102,6 +147,7 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
 
         saved.SuspendToken = run.Token;
         saved.Suspensions++;
+        saved.WaitingStep = save is SaveStep ? save.Step : "";
         state.AddWait(state.CreateWait(run, WaitKind.Suspension, suspension.Targets, suspension.MinMs));
         _moves.Suspend(run, suspension.TimeoutMs);
     }

@@ -64,6 +64,7 @@ internal sealed class UndoRules(ModelState state, CancelRules cancels)
             : run.Batch is not null ? UndoSkipReason.InBatch
             : run.LeasedMs > 0 || run.History.Count > 0 || !run.Token.IsNone || run.MayHaveStarted
                 ? UndoSkipReason.WasLeased
+            : run.Saved?.Signals.Count > 0 ? UndoSkipReason.HadSignals
             : run.Dependencies is not null ? UndoSkipReason.HasDependencies
             : state.Waits.IsPinned(run) ? UndoSkipReason.HasDependents
             : state.Keys.WouldReturnKey(run) ? UndoSkipReason.UniqueKeyShared

@@ -37,7 +37,7 @@ internal sealed class ModelSession(uint number, OpenSession open, ModelQueue[] q
     public long PauseMs { get; set; }
 
     /// <summary>Whether the session's latest grant may include runs with saved state.</summary>
-    public bool ReadsSavedState { get; set; }
+    public WorkerCapabilities Capabilities { get; set; }
 
     public long LeasedBytes => Leased.Sum(run => run.Bytes);
 }

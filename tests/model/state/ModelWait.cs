@@ -19,7 +19,7 @@ internal sealed class ModelWait(ModelRun run, WaitKind kind, WaitTarget[] target
 
     /// <summary>Whether the statuses allow the run to start.</summary>
     public bool IsSatisfied => kind is WaitKind.RunOnFailure or WaitKind.Suspension
-        ? !statuses.Any(static status => status == TargetStatus.Pending)
+        ? statuses.Length > 0 && !statuses.Any(static status => status == TargetStatus.Pending)
         : statuses.All(static status => status == TargetStatus.Succeeded);
 
     public bool MustCancel => kind switch

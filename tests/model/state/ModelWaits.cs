@@ -39,7 +39,7 @@ internal sealed class ModelWaits
         bool IsInNamespace(ModelRun run) => run.Queue.Namespace == space && !run.Queue.IsNamespaceDeleted;
 
         return (_pins.Keys.Count(IsInNamespace) * BytesPerPin) + Holders.Except(Uncounted).Where(IsInNamespace).Sum(
-            static run => (run.HasSavedState ? Limits.MaxSavedStateBytes : 0)
+            static run => (run.Saved?.QuotaBytes ?? 0)
                 + (((run.Dependencies?.Targets.Count ?? 0) + (run.Suspension?.Targets.Count ?? 0)) * BytesPerTarget));
     }
 

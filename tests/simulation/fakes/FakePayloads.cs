@@ -1,5 +1,6 @@
 using Sched.Engine;
 using Sched.Leader;
+using Sched.Tests.Model;
 
 namespace Sched.Tests.Simulation.Fakes;
 
@@ -12,6 +13,12 @@ internal sealed class FakePayloads(IJobStore store, VirtualTime time, Random ran
         var jobs = new JobRecord[seqs.Length];
         store.ReadJobs(seqs, jobs);
         return jobs;
+    }
+
+    public async Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys)
+    {
+        await SeekAsync();
+        return Array.ConvertAll(keys, ((InMemoryJobStore)store).ReadValue);
     }
 
     public async Task<OutcomeRecord> ReadOutcomeAsync(long seq)

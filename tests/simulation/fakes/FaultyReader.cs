@@ -29,6 +29,8 @@ internal sealed class FaultyReader(IRecordReader store) : IRecordReader
 
     public async Task<OutcomeRecord> ReadOutcomeAsync(long seq) => (await ReadOutcomesAsync([seq]))[0];
 
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => store.ReadValuesAsync(keys);
+
     public Task<NameRecord> ReadNameAsync(NameKey key) => store.ReadNameAsync(key);
 
     public async Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) =>

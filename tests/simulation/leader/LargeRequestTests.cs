@@ -358,7 +358,7 @@ public sealed class LargeRequestTests : IDisposable
         [.. Enumerable.Range(1, Limits.MaxLeasesPerSession).Select(static token => new FencingToken(token))];
 
     private static AckItem Ack(FencingToken token) =>
-        new(-1, token, AckType.Success, Payload.AsMemory(0, Limits.MaxResultBytes));
+        new(-1, token, AckType.Success, Payload.AsMemory(0, Limits.MaxInlineResultBytes));
 
     private static byte[] AllSet() => [.. Enumerable.Repeat((byte)255, Limits.MaxRunsPerGrant / 8)];
 

@@ -150,6 +150,8 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
             return jobs;
         }
 
+        public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => throw new NotSupportedException();
+
         public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => throw new NotSupportedException();
     }
 

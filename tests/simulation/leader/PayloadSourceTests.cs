@@ -98,6 +98,8 @@ public sealed class PayloadSourceTests : IDisposable
             return Task.FromResult<BlockRecord[]?>(null);
         }
 
+        public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => throw new NotSupportedException();
+
         public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => throw new NotSupportedException();
     }
 }

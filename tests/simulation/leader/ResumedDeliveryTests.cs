@@ -95,7 +95,7 @@ public sealed class ResumedDeliveryTests
             var worker = new Worker(leader);
             var hello = new WorkerHello("default", [Queue], "worker", "1", Limits.MaxSessionTtlMs, resume, [], [])
             {
-                ReadsSavedState = readsSavedState,
+                Capabilities = readsSavedState ? WorkerCapabilities.SavedState : default,
             };
             worker.Session = await leader.Runtime.Workers.OpenWorkerSessionAsync("test", hello, worker);
             worker.Session.SetCredit(slots: 1, prefetch: 0, bytes: 1 << 20);

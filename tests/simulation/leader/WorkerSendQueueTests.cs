@@ -153,6 +153,8 @@ public sealed class WorkerSendQueueTests : IDisposable
             return read.Task;
         }
 
+        public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => throw new NotSupportedException();
+
         public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => throw new NotSupportedException();
 
         public void Answer(long seq) => _reads[seq].SetResult([new JobRecord { Seq = seq }]);

@@ -130,6 +130,7 @@ internal sealed partial class WorkerActor : IWorkerActor, IJobObserver
         ShutdownTimeout = TimeSpan.FromSeconds(2),
         ShutdownGrace = TimeSpan.FromMilliseconds(500),
         ReadsSavedState = !IsOld,
+        ReadsSteps = false,
         Observer = this,
     };
 

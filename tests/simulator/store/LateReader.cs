@@ -28,6 +28,9 @@ internal sealed class LateReader(Process process, SeededRandom random, long maxL
         return found[0];
     });
 
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) =>
+        ReadAsync(() => Array.ConvertAll(keys, Store.ValueOf));
+
     public Task<NameRecord> ReadNameAsync(NameKey key) => ReadAsync(() =>
     {
         var found = new NameRecord[1];

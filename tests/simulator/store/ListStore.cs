@@ -83,6 +83,8 @@ internal sealed class ListStore : IJobStore
 
     public void Put(in AttemptRecord record) => _entry.Add(record with { ErrorMessage = Own(record.ErrorMessage) });
 
+    public void Put(in ValueRecord record) => _entry.Add(record with { Value = Own(record.Value) });
+
     public void Put(in SessionRecord record) => _entry.Add(record);
 
     public void Put(in OutcomePage record) => _entry.Add(record);
@@ -123,6 +125,8 @@ internal sealed class ListStore : IJobStore
         return [.. slices];
     }
 
+    public ValueRecord ValueOf(ValueKey key) => (ValueRecord?)_tables.Values.GetValueOrDefault(key) ?? default;
+
     public SessionRecord SessionOf(uint number) => _sessions.GetValueOrDefault(number);
 
     public OutcomePage PageOf(long number) => _pages.GetValueOrDefault(number);
@@ -146,6 +150,9 @@ internal sealed class ListStore : IJobStore
                 break;
             case AttemptRecord attempt:
                 _tables.Attempts[attempt.Token] = record;
+                break;
+            case ValueRecord value:
+                _tables.Values[value.Key] = record;
                 break;
             case OutcomePage page:
                 Once(_pages.TryAdd(page.PageNumber, page), record);

@@ -3,7 +3,9 @@ using Sched.Engine;
 
 namespace Sched.Wire.Format;
 
-/// <summary>Binary layout: <c>session 4 | slots varint | window jobs varint | window bytes varint</c>.</summary>
+/// <summary>
+/// Binary layout: <c>session 4 | slots varint | window jobs varint | window bytes varint | capabilities varint?</c>.
+/// </summary>
 internal static class GrantLeasesLayout
 {
     public static void Write(IBufferWriter<byte> output, GrantLeases command)
@@ -12,6 +14,18 @@ internal static class GrantLeasesLayout
         output.WriteVarint32(command.Slots);
         output.WriteVarint32(command.WindowJobs);
         output.WriteVarint64(command.WindowBytes);
+    }
+
+    public static void WriteCapable(IBufferWriter<byte> output, GrantCapableLeases command)
+    {
+        Write(output, command);
+        output.WriteVarint32((int)command.Capabilities);
+    }
+
+    public static GrantCapableLeases ReadCapable(ref ByteReader input)
+    {
+        var (grant, capabilities) = (Read(ref input), (WorkerCapabilities)input.ReadVarint32("capabilities"));
+        return new GrantCapableLeases(grant.Session, grant.Slots, grant.WindowJobs, grant.WindowBytes, capabilities);
     }
 
     public static GrantLeases Read(ref ByteReader input) => new(

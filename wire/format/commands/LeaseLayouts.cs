@@ -38,7 +38,33 @@ internal static class LeaseLayouts
                 Lease = WaitLayouts.SerializeLease(ref fields, each.Lease),
                 Error = fields.Serialize(each.Error),
             }),
+        CommandLayout.FromMethods<GrantCapableLeases>(
+            64, GrantLeasesLayout.WriteCapable, GrantLeasesLayout.ReadCapable),
+        CommandLayout.FromFields(65, new SaveStep(WaitLayouts.BlankLease, 0, "", default, default), SerializeStep),
+        CommandLayout.FromFields(66, new DeferRun(WaitLayouts.BlankLease), static (ref fields, defer) => defer with
+        {
+            Lease = WaitLayouts.SerializeLease(ref fields, defer.Lease),
+        }),
+        CommandLayout.FromFields(67, new SendSignal("", 0, "", default), static (ref fields, signal) => signal with
+        {
+            Namespace = fields.Serialize(signal.Namespace),
+            Seq = fields.SerializeVarint(signal.Seq),
+            Name = fields.Serialize(signal.Name),
+            Value = fields.Serialize(signal.Value),
+        }),
     ];
+
+    private static SaveStep SerializeStep(ref LayoutFields fields, SaveStep save) => save with
+    {
+        Lease = WaitLayouts.SerializeLease(ref fields, save.Lease),
+        Number = fields.SerializeVarint(save.Number),
+        Step = fields.Serialize(save.Step),
+        Status = fields.SerializeEnum(save.Status),
+        Value = fields.Serialize(save.Value),
+        Suspension = fields.SerializeOptional(
+            save.Suspension, WaitLayouts.BlankSuspension, WaitLayouts.SerializeSuspension),
+        ResumeLimits = WaitLayouts.SerializeLimits(ref fields, save.ResumeLimits),
+    };
 
     private static SaveState SerializeSave(ref LayoutFields fields, SaveState save) => save with
     {

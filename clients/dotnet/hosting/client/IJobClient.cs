@@ -187,7 +187,7 @@ public interface IJobClient : IJobWriter
     /// follow-up with options: <c>new() { OnSuccess = jobs.JobFor(new Ship(17), new() { Priority = 0 }) }</c>.
     /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
-    /// <param name="message">The message, up to 64 KiB as JSON.</param>
+    /// <param name="message">The message, up to 256 KiB as JSON.</param>
     /// <param name="options">The job's options.</param>
     JobRequest JobFor<T>(T message, JobOptions? options = null);
 

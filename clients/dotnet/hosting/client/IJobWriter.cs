@@ -21,7 +21,7 @@ public interface IJobWriter
     /// The message type, which determines the job type and queue; see <see cref="JobAttribute"/>.
     /// </typeparam>
     /// <param name="message">
-    /// The message, up to 64 KiB as JSON. A <see cref="JobRequest"/> is the job itself, and skips
+    /// The message, up to 256 KiB as JSON. A <see cref="JobRequest"/> is the job itself, and skips
     /// <see cref="SchedOptions.OnSubmit"/>.
     /// </param>
     /// <param name="options">The job's options. Default: it runs immediately.</param>
@@ -41,7 +41,7 @@ public interface IJobWriter
 
     /// <summary>Submits a job whose handler returns a result; see <see cref="IJob{TMessage, TResult}"/>.</summary>
     /// <typeparam name="TResult">The result type, which the message declares.</typeparam>
-    /// <param name="message">The message, up to 64 KiB as JSON.</param>
+    /// <param name="message">The message, up to 256 KiB as JSON.</param>
     /// <param name="options">The job's options. Default: it runs immediately.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     [OverloadResolutionPriority(1)]
@@ -75,7 +75,7 @@ public interface IJobWriter
     /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="uniqueKey">The unique key, 1 to 128 characters, such as <c>reminder-7</c>.</param>
-    /// <param name="message">The message, up to 64 KiB as JSON.</param>
+    /// <param name="message">The message, up to 256 KiB as JSON.</param>
     /// <param name="options">The job's options, such as its delay. Default: it runs immediately.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     /// <exception cref="ArgumentException">The options have a unique key, or both a delay and a due time.</exception>
@@ -89,6 +89,19 @@ public interface IJobWriter
     /// <param name="uniqueKey">The unique key.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     Task CancelByUniqueKeyAsync(string uniqueKey, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Sends a signal to a job, which keeps it until its handler calls <see cref="JobContext.WaitForSignalAsync{T}"/>.
+    /// The first signal with a name wins. A direct call that is too late throws
+    /// <see cref="ErrorReasons.SignalTooLate"/>. The outbox sends a signal after its job, and logs a warning if it is
+    /// too late.
+    /// </summary>
+    /// <typeparam name="T">The value's type.</typeparam>
+    /// <param name="id">The job's ID.</param>
+    /// <param name="name">The name of the handler's wait, 1 to 128 characters.</param>
+    /// <param name="value">What the wait returns, up to 256 KiB as JSON. It cannot be null.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    Task SignalAsync<T>(string id, string name, T value, CancellationToken cancellationToken = default);
 
     /// <summary>Creates or replaces a schedule that runs a job for a message.</summary>
     /// <typeparam name="T">The message type.</typeparam>

@@ -37,6 +37,13 @@ internal sealed class JobClient(
         await client.CancelByUniqueKeyAsync(uniqueKey, cancellationToken);
     }
 
+    public async Task SignalAsync<T>(string id, string name, T value, CancellationToken cancellationToken)
+    {
+        var json = PayloadSerializer.WriteSignal(value, settings.Json);
+        await WaitForNodeAsync(cancellationToken);
+        await client.SignalAsync(id, name, json, cancellationToken);
+    }
+
     public async Task PutScheduleAsync<T>(
         string name,
         ScheduleTimes times,

@@ -100,7 +100,7 @@ public sealed class JobHandle<TResult> : JobHandle
     /// <summary>Waits like <see cref="JobHandle.WaitAsync"/>, and returns the job's result.</summary>
     /// <param name="cancellationToken">Ends the wait. The job continues.</param>
     /// <exception cref="JobNotSubmittedException">The job from a transaction will not reach the cluster.</exception>
-    /// <exception cref="JobResultException">The job did not succeed, or its result exceeded 4 KiB.</exception>
+    /// <exception cref="JobResultException">The job did not succeed, or its result exceeded 256 KiB.</exception>
     /// <exception cref="JsonException">The result is not a <typeparamref name="TResult"/>.</exception>
     public async Task<TResult> GetResultAsync(CancellationToken cancellationToken = default) =>
         PayloadSerializer.ReadResult<TResult>((await WaitAsync(cancellationToken)).EnsureResult(), _json);

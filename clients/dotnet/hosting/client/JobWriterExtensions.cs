@@ -12,7 +12,7 @@ public static class JobWriterExtensions
     /// <summary>Submits a job that runs after a delay.</summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="jobs">The job client, or a transaction's writer.</param>
-    /// <param name="message">The message, up to 64 KiB as JSON.</param>
+    /// <param name="message">The message, up to 256 KiB as JSON.</param>
     /// <param name="delay">See <see cref="JobOptions.Delay"/>.</param>
     /// <param name="options">The job's other options.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
@@ -29,7 +29,7 @@ public static class JobWriterExtensions
     /// <summary>Submits a job that runs at a given time.</summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="jobs">The job client, or a transaction's writer.</param>
-    /// <param name="message">The message, up to 64 KiB as JSON.</param>
+    /// <param name="message">The message, up to 256 KiB as JSON.</param>
     /// <param name="due">See <see cref="JobOptions.Due"/>.</param>
     /// <param name="options">The job's other options.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>

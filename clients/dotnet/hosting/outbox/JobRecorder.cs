@@ -34,7 +34,7 @@ public sealed class JobRecorder
 
     /// <summary>Records a job for a message.</summary>
     /// <typeparam name="T">The message type.</typeparam>
-    /// <param name="message">The message, up to 64 KiB as JSON.</param>
+    /// <param name="message">The message, up to 256 KiB as JSON.</param>
     /// <param name="options">The job's options. Default: it runs immediately after the commit.</param>
     public JobHandle Enqueue<T>(T message, JobOptions? options = null) =>
         new(_client, Add(_factory.For(typeof(T), message, options)));
@@ -98,6 +98,10 @@ public sealed class JobRecorder
         JobFactory.CheckUniqueKey(uniqueKey);
         _add(_outbox.NewCancel(uniqueKey));
     }
+
+    /// <inheritdoc cref="IJobWriter.SignalAsync" path="/*[not(@name='cancellationToken')]"/>
+    public void Signal<T>(string id, string name, T value) =>
+        _add(_outbox.NewSignal(id, name, PayloadSerializer.WriteSignal(value, _json)));
 
     /// <inheritdoc cref="IJobWriter.PutScheduleAsync" path="/*[not(@name='cancellationToken')]"/>
     public void PutSchedule<T>(string name, ScheduleTimes times, T message, ScheduleOptions? options = null) =>

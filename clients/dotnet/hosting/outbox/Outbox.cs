@@ -55,6 +55,13 @@ internal sealed class Outbox(
             IsCancel = true,
         };
 
+    /// <summary>The signals of one job and name are sent in order, so that the first to commit wins.</summary>
+    public OutboxOperation NewSignal(string id, string name, byte[] value) =>
+        new($"signal {id} {NewId()}", SchedClient.PrepareSignal(id, name, value), keyHash: null)
+        {
+            OrderHash = HashOf("signal", $"{id}\n{name}"),
+        };
+
     /// <summary>Returns the operations of a batch. The relay sends them in order, as for an ordered queue.</summary>
     public IEnumerable<OutboxOperation> NewBatch(
         string name, IEnumerable<JobRequest> jobs, JobRequest? onSuccess, JobRequest? onFinish)

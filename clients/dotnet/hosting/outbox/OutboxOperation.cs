@@ -16,7 +16,7 @@ public sealed class OutboxOperation
     /// <summary>Identifies the unique key, schedule, override or pause that is versioned; otherwise null.</summary>
     internal string? KeyHash { get; }
 
-    /// <summary>Identifies the job's queue and fairness key, or the operation's batch; otherwise null.</summary>
+    /// <summary>Identifies the job's queue and fairness key, the batch or the signal; otherwise null.</summary>
     internal string? OrderHash { get; init; }
 
     internal bool HasGeneratedId { get; init; }

@@ -81,7 +81,7 @@ internal sealed class OutboxOrder(SchedClient client, string space)
     // The result is not cached, because a queue's ordering can change whenever the queue is empty.
     private async Task<bool> IsOrderedAsync(string? queue, CancellationToken cancellationToken)
     {
-        // The rows of a batch have no queue. Their order keeps it from being closed before it has all its jobs.
+        // Signals and the rows of a batch have no queue. A batch must not be closed before it has all its jobs.
         if (queue is null)
         {
             return true;

@@ -192,6 +192,13 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         {
             // One job can cause a whole request to be rejected, so retry each job alone.
             var error = current.Count > 1 && IsFinal(first) ? (await SendAsync([row], cancellationToken))[0] : first;
+            if (error?.Reason == ErrorReasons.SignalTooLate)
+            {
+                // No retry can help, and it is no fault.
+                Log.SignalTooLate(log, error.Message);
+                error = null;
+            }
+
             if (IsFinal(error))
             {
                 Log.Rejected(log, row.Id, error.Message);
@@ -307,5 +314,8 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         [LoggerMessage(6, LogLevel.Information,
             "The outbox tables were not checked at startup. If they are missing, the first job creates them: {Why}")]
         public static partial void NotPrepared(ILogger logger, string why);
+
+        [LoggerMessage(7, LogLevel.Warning, "A signal from the outbox came too late, and was discarded: {Why}")]
+        public static partial void SignalTooLate(ILogger logger, string why);
     }
 }

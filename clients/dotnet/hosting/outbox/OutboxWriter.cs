@@ -34,6 +34,9 @@ internal sealed class OutboxWriter(
     public Task CancelByUniqueKeyAsync(string uniqueKey, CancellationToken cancellationToken) =>
         RunAsync(recorder => recorder.CancelByUniqueKey(uniqueKey), cancellationToken);
 
+    public Task SignalAsync<T>(string id, string name, T value, CancellationToken cancellationToken) =>
+        RunAsync(recorder => recorder.Signal(id, name, value), cancellationToken);
+
     public Task PutScheduleAsync<T>(
         string name,
         ScheduleTimes times,

@@ -49,6 +49,11 @@ internal static class PayloadSerializer
         }
     }
 
+    /// <exception cref="ArgumentException">The value is a cancellation token, so the caller has omitted it.</exception>
+    public static byte[] WriteSignal<T>(T value, JsonSerializerOptions json) => value is CancellationToken
+        ? throw new ArgumentException("A signal needs a value before the cancellation token: pass true.", nameof(value))
+        : Write(typeof(T), value, json);
+
     /// <exception cref="JobFailedException">The payload is not JSON, so no other build can read it either.</exception>
     public static JsonDocument Parse(JobContext job)
     {

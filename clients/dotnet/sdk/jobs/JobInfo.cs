@@ -185,7 +185,7 @@ public sealed class JobInfo(V1.Job message)
     public bool IsHeldByOverride => Proto.HeldByOverride;
 
     /// <summary>
-    /// The value that the handler saved last, while the job can run again. Empty if there is none, or if
+    /// The raw state that the handler saved last, while the job can run again. Empty if there is none, or if
     /// <see cref="IsRedacted"/>. Not set in list results.
     /// </summary>
     public ReadOnlyMemory<byte> SavedState => Proto.SavedState.Memory;
@@ -197,6 +197,9 @@ public sealed class JobInfo(V1.Job message)
     /// What the job is waiting for: its dependencies, or the targets of its suspension. Not set in list results.
     /// </summary>
     public IReadOnlyList<AwaitedTarget> WaitsFor => Messages.ToAwaited(Proto.WaitsFor);
+
+    /// <summary>The name of the signal that the job is waiting for; empty if none. Not set in list results.</summary>
+    public string WaitsForSignal => Proto.WaitsForSignal;
 
     /// <summary>
     /// True if the handler waits: for <see cref="WaitsFor"/>, at most until <see cref="DueAt"/>, or, without a due

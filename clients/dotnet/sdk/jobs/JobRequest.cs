@@ -88,7 +88,7 @@ public sealed record JobRequest
         }
     }
 
-    /// <summary>The data for the handler, up to 64 KiB. Default: empty.</summary>
+    /// <summary>The data for the handler, up to 256 KiB. Default: empty.</summary>
     public ReadOnlyMemory<byte> Payload
     {
         get => Content.Memory;
@@ -164,7 +164,7 @@ public sealed record JobRequest
     /// <see cref="Id"/>, and its <see cref="Delay"/> starts when this job finishes. It inherits this job's headers,
     /// plus headers that describe the outcome: <c>sched-parent</c> (the ID), <c>sched-parent-type</c>,
     /// <c>sched-parent-queue</c>, <c>sched-parent-state</c>, and <c>sched-parent-error</c> or
-    /// <c>sched-parent-result</c>. The payloads of a job and its follow-ups may total at most 64 KiB. Default: none.
+    /// <c>sched-parent-result</c>. The payloads of a job and its follow-ups may total at most 256 KiB. Default: none.
     /// </summary>
     public JobRequest? OnSuccess
     {

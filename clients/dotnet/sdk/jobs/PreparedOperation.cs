@@ -22,7 +22,8 @@ public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version 
     public bool CanBeDiscarded => SchedClient.CanBeDiscarded(this);
 
     /// <summary>
-    /// The dependencies of the operation's jobs; null if there are none. Apply the operations that create them first.
+    /// The dependencies of the operation's jobs, or the job that it signals; otherwise null. Apply the operations that
+    /// create them first.
     /// </summary>
     public WaitTargets? After => SchedClient.FindDependencies(this);
 }

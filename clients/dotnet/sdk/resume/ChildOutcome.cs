@@ -49,7 +49,7 @@ public class ChildOutcome
     {
         try
         {
-            return Group.Job.Read<T>(SavedSteps.ParseValue(GetResultBytes().Span), type, $"the result of {Subject}");
+            return Group.Job.Read<T>(SavedSteps.Parse(GetResultBytes().Span), type, $"the result of {Subject}");
         }
         catch (JsonException error)
         {

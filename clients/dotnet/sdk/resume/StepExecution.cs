@@ -17,5 +17,5 @@ public sealed class StepExecution
     public string Name { get; }
 
     /// <summary>Whether the step has saved a cursor, in this attempt or an earlier attempt.</summary>
-    public bool HasCursor => _step.State.Find(Name)?.Data is not null;
+    public bool HasCursor => !_step.Cursor.IsEmpty;
 }

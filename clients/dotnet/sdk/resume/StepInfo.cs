@@ -12,4 +12,7 @@ public sealed class StepInfo
 
     /// <summary>The step's state at the job's last save.</summary>
     public StepState State => (StepState)_step.State;
+
+    /// <summary>The first 1 KiB of the step's value or cursor. Empty if the job is redacted.</summary>
+    public ReadOnlyMemory<byte> Value => _step.Value.Memory;
 }

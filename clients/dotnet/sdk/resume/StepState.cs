@@ -11,7 +11,4 @@ public enum StepState
 
     /// <summary>The step has finished.</summary>
     Finished = 3,
-
-    /// <summary>The step has finished, but its value could not be stored. The job must start over.</summary>
-    ValueLost = 4,
 }

@@ -403,7 +403,7 @@ public sealed class ScheduleClient
     /// submitting such a job.
     /// </summary>
     /// <param name="name">The schedule's name.</param>
-    /// <param name="payload">The run's payload, which may be empty. Up to 64 KiB together with follow-ups.</param>
+    /// <param name="payload">The run's payload, which may be empty. Up to 256 KiB together with follow-ups.</param>
     /// <param name="operationId">An idempotency key; see <see cref="TriggerAsync"/>.</param>
     /// <param name="cancellationToken">Cancels the request. The job may still be submitted.</param>
     /// <exception cref="SchedException">

@@ -59,6 +59,12 @@ public sealed partial class JobContext
         {
             var call = new ChildGroupCall(this, name, children);
             await call.RunAsync(cancellationToken);
+            if (call.Outcomes.Exists(static outcome => !outcome.IsSuccess))
+            {
+                // The next step may compensate for the failure, so a requeue must not run the children again.
+                Steps.Saved.AskBeforeNextStep();
+            }
+
             return call.Outcomes.AsReadOnly();
         });
     }

@@ -1,6 +1,8 @@
 using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Google.Protobuf;
+using Microsoft.Extensions.Logging;
 
 namespace Sched.Sdk;
 
@@ -38,11 +40,17 @@ public sealed partial class JobContext
     }
 
     /// <summary>Deserializes a stored value, or ends the attempt with <see cref="Unreadable"/>.</summary>
-    internal T Read<T>(JsonElement value, JsonTypeInfo type, string subject)
+    internal T Read<T>(ByteString value, JsonTypeInfo type, string subject) =>
+        Read<T>(() => SavedSteps.Parse(value.Span), type, subject);
+
+    /// <inheritdoc cref="Read{T}(ByteString, JsonTypeInfo, string)"/>
+    internal T Read<T>(JsonElement value, JsonTypeInfo type, string subject) => Read<T>(() => value, type, subject);
+
+    private T Read<T>(Func<JsonElement> parse, JsonTypeInfo type, string subject)
     {
         try
         {
-            return (T)CheckedJson.Read(value, type)!;
+            return (T)CheckedJson.Read(parse(), type)!;
         }
         catch (Exception error) when (CheckedJson.IsSerializerError(error))
         {
@@ -94,6 +102,11 @@ public sealed partial class JobContext
     internal Task CheckResultAsync(JobResult result)
     {
         ThrowIfEnded();
+        if (result.Output.Length > JobResult.MaxResultBytes)
+        {
+            Log.ResultTruncated(Logger, Id, Type, JobResult.MaxResultBytes);
+        }
+
         return _steps is null || result.Kind != JobResultKind.Success
             ? Task.CompletedTask
             : _steps.Sequence.ThrowIfRunningAsync();
@@ -115,4 +128,12 @@ public sealed partial class JobContext
     /// <param name="Error">The exception that every further step and call throws.</param>
     /// <param name="Result">The result to ack; null to treat the exception as if the handler had thrown it.</param>
     internal sealed record AttemptEnd(Exception Error, JobResult? Result);
+
+    private static partial class Log
+    {
+        [LoggerMessage(1, LogLevel.Warning,
+            "The result of job '{Id}' ('{Type}') exceeds {Limit} bytes, so only its first 4 KiB are stored. Store "
+            + "large results elsewhere and return a reference.")]
+        public static partial void ResultTruncated(ILogger logger, string id, string type, int limit);
+    }
 }

@@ -16,6 +16,9 @@ public sealed partial class JobContext
     /// </summary>
     internal ReadOnlyMemory<byte> SavedState => _message?.SavedState.Memory ?? default;
 
+    /// <summary>Whether an earlier attempt has saved. A leader of an earlier release sends only the state.</summary>
+    internal bool HasSaved => _message is { HasSaved: true } or { SavedState.IsEmpty: false };
+
     /// <summary>The step that was saved with <see cref="SavedState"/>; empty if there is none.</summary>
     internal string SavedStep => _message?.Step ?? "";
 
@@ -74,25 +77,46 @@ public sealed partial class JobContext
         await SendSaveAsync(NewSaveRequest(state, step), UnlessStopping(cancellationToken));
     }
 
-    /// <summary>Saves the state of the steps. A rejection ends the attempt, which has already used the state.</summary>
-    internal async Task SaveStepsAsync(
-        SavedSteps state, string step, bool isProgress, CancellationToken cancellationToken)
+    /// <summary>Reads a page of the steps that earlier attempts have saved. A rejection ends the attempt.</summary>
+    internal async Task<V1.ListStepsResponse> ListStepsAsync(int firstIndex)
     {
-        var request = NewSaveRequest(state.ToJson(), step);
-        request.WithoutProgress = !isProgress;
+        var request = new V1.ListStepsRequest { Lease = LeaseHandle, FirstIndex = firstIndex };
         try
         {
-            await SendSaveAsync(request, cancellationToken);
+            return await CallAsync((workers, options) => workers.ListStepsAsync(request, options), default);
         }
         catch (SchedException error)
         {
-            var isPermanent = error.Reason is ErrorReasons.InvalidState or ErrorReasons.InvalidField;
-            throw EndWith(
-                error,
-                isPermanent ? JobResult.Fail($"{error.Reason}: Step '{step}' cannot be saved. {error.Message}") : null);
+            throw EndWith(error, ToResult(error, "The steps cannot be read."));
+        }
+    }
+
+    /// <summary>
+    /// Saves a step, and throws if that has suspended the job. A rejection ends the attempt, which has already used the
+    /// step, unless it concerns the targets of a wait.
+    /// </summary>
+    internal async Task<V1.SaveStepResponse> SaveStepAsync(
+        V1.SaveStepRequest request, string step, CancellationToken cancellationToken)
+    {
+        var suspends = request.SuspensionCase != V1.SaveStepRequest.SuspensionOneofCase.None;
+        cancellationToken = suspends ? UnlessStopping(cancellationToken) : cancellationToken;
+        cancellationToken.ThrowIfCancellationRequested();
+        if (IsSuspended || Lease is not { Holder.Worker: { } worker } lease)
+        {
+            return IsSuspended || suspends ? throw EndWith(new JobSuspendedException(Id)) : new V1.SaveStepResponse();
         }
 
-        await ReleaseIfRequestedAsync(isProgress ? request.State.ToStringUtf8() : null);
+        request.Lease = LeaseHandle;
+        try
+        {
+            var response = await worker.SaveAsync(lease, request, cancellationToken)
+                .WaitAsync(suspends ? default : cancellationToken);
+            return response is not null && StopReason == StopReason.None ? response : throw await WhenStoppedAsync();
+        }
+        catch (SchedException error) when (request.Wait is null || error.Reason == ErrorReasons.StepsTooLarge)
+        {
+            throw EndWith(error, ToResult(error, $"Step '{step}' cannot be saved."));
+        }
     }
 
     /// <summary>Saves a raw value and suspends the job until the targets have finished. It always throws.</summary>
@@ -107,12 +131,7 @@ public sealed partial class JobContext
         CancellationToken cancellationToken = default)
     {
         var request = NewSaveRequest(state, step);
-        request.Wait = new V1.Suspension
-        {
-            Jobs = { targets.Jobs },
-            Batches = { targets.Batches },
-            Timeout = Messages.ToDuration(timeout),
-        };
+        request.Wait = Messages.ToSuspension(targets, timeout);
         await PrepareSuspensionAsync();
         if (!IsSuspended && Lease is { Holder.Worker: { } worker } lease)
         {
@@ -162,6 +181,18 @@ public sealed partial class JobContext
         _output?.Reopen();
     }
 
+    // Null lets the job's retry policy decide.
+    private static JobResult? ToResult(SchedException error, string what) => error switch
+    {
+        { Reason: ErrorReasons.FeatureNotEnabled } or { Code: ErrorCode.Unimplemented } =>
+            JobResult.Unsupported($"{what} The cluster needs an upgrade. {error.Message}"),
+        {
+            Reason: ErrorReasons.InvalidState or ErrorReasons.InvalidField or ErrorReasons.StepsTooLarge
+                or ErrorReasons.LimitReached,
+        } => JobResult.Fail($"{error.Reason}: {what} {error.Message}"),
+        _ => null,
+    };
+
     // A stop must not prevent the save of finished work. The worker ends its retries by itself.
     private CancellationToken UnlessStopping(CancellationToken token) =>
         Lease is { } lease
@@ -178,7 +209,7 @@ public sealed partial class JobContext
         }
 
         if (Lease is { Holder.Worker: { } worker } lease
-            && (!await worker.SaveAsync(lease, request, cancellationToken).WaitAsync(cancellationToken)
+            && (await worker.SaveAsync(lease, request, cancellationToken).WaitAsync(cancellationToken) is null
                 || StopReason != StopReason.None))
         {
             throw await WhenStoppedAsync();

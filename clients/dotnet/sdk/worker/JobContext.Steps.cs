@@ -32,8 +32,8 @@ public sealed partial class JobContext
     /// jobs are unfinished.
     /// </param>
     /// <param name="step">
-    /// The work. Its token is cancelled when the handler must stop. The names and values of all steps share 4 KiB, so
-    /// return a reference to large data.
+    /// The work. Its token is cancelled when the handler must stop. Its value can have 256 KiB as JSON, and the
+    /// values of all steps 4 MiB.
     /// </param>
     /// <param name="cancellationToken">Also cancels the step's token. The handler's token need not be passed.</param>
     /// <exception cref="OperationCanceledException">The handler must stop; see <see cref="StopReason"/>.</exception>
@@ -136,7 +136,7 @@ public sealed partial class JobContext
     /// describes first. When the task completes, the cursor is on disk on a majority of the nodes.
     /// </summary>
     /// <typeparam name="T">The cursor's type.</typeparam>
-    /// <param name="cursor">The position. As JSON, it shares 4 KiB with the names and values of the steps.</param>
+    /// <param name="cursor">The position. As JSON, it has the limits of a step's value.</param>
     /// <param name="cancellationToken">
     /// Stops waiting for the response. The save is sent once even if the handler's token is already cancelled.
     /// </param>

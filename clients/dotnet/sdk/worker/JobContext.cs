@@ -73,7 +73,7 @@ public sealed partial class JobContext
     /// <summary>The job's fairness key, as in <see cref="JobRequest.Key"/>; empty if it has none.</summary>
     public string Key => _columns?.KeyOf(_position) ?? Proto.Key;
 
-    /// <summary>The submitted data, up to 64 KiB.</summary>
+    /// <summary>The submitted data, up to 256 KiB.</summary>
     public ReadOnlyMemory<byte> Payload => _columns?.PayloadOf(_position) ?? Proto.Payload.Memory;
 
     /// <summary>The payload's format, such as <c>application/json</c>; empty if it was not given.</summary>
@@ -174,7 +174,6 @@ public sealed partial class JobContext
     /// </param>
     /// <param name="stopReason">The simulated reason for cancelling the handler. Default: none.</param>
     /// <param name="headers">The headers. Default: none.</param>
-    /// <param name="savedState">The <see cref="JobInfo.SavedState"/> to resume from. Default: empty.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="attempt"/> is less than 1.</exception>
     public static JobContext ForTest(
         int attempt = 1,
@@ -182,8 +181,7 @@ public sealed partial class JobContext
         ReadOnlyMemory<byte> payload = default,
         DateTimeOffset? fireTime = null,
         StopReason stopReason = StopReason.None,
-        IReadOnlyDictionary<string, string>? headers = null,
-        ReadOnlyMemory<byte> savedState = default)
+        IReadOnlyDictionary<string, string>? headers = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(attempt, 1);
         ArgumentException.ThrowIfNullOrEmpty(id);
@@ -195,7 +193,6 @@ public sealed partial class JobContext
             Type = "test",
             Attempt = attempt,
             Payload = ByteString.CopyFrom(payload.Span),
-            SavedState = ByteString.CopyFrom(savedState.Span),
             Schedule = fireTime is null ? "" : "test",
             ScheduledFireTimeMs = occurrenceMs,
             UtcOffsetMinutes = fireTime?.TotalOffsetMinutes ?? 0,

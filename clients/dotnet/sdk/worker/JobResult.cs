@@ -10,7 +10,7 @@ namespace Sched.Sdk;
 public sealed class JobResult
 {
     /// <summary>The maximum result size, in bytes. See <see cref="JobInfo.IsResultTruncated"/>.</summary>
-    public const int MaxResultBytes = 4_096;
+    public const int MaxResultBytes = 256 * 1_024;
 
     /// <summary>
     /// The maximum error size, in UTF-8 bytes: 1 KiB for the message and 4 KiB for a stack trace. Longer errors are
@@ -53,7 +53,7 @@ public sealed class JobResult
 
     /// <summary>The job has succeeded. <see cref="JobInfo.Result"/> shows its result.</summary>
     /// <param name="output">
-    /// The result, truncated to 4 KiB. Store larger results elsewhere and return a reference.
+    /// The result, up to 256 KiB. Of a larger result, only the first 4 KiB are stored, and the worker logs a warning.
     /// </param>
     public static JobResult Success(ReadOnlySpan<byte> output) => new(JobResultKind.Success)
     {

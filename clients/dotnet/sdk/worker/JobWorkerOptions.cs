@@ -116,8 +116,11 @@ public sealed record JobWorkerOptions
     /// </summary>
     public bool ReadsSavedState { get; init; } = true;
 
+    /// <summary>False for handlers that read only raw state.</summary>
+    internal bool ReadsSteps { get; init; } = true;
+
     /// <summary>
-    /// The JSON options for the values of steps, for cursors, and for the results of children. They become read-only.
+    /// The JSON options for the values of steps and signals, cursors, and results of children. They become read-only.
     /// With Native AOT, pass the <c>Options</c> of a <c>JsonSerializerContext</c> that lists these types. Default:
     /// based on ASP.NET Core's options.
     /// </summary>

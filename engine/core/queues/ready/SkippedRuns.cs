@@ -5,7 +5,7 @@ namespace Sched.Engine;
 /// <summary>
 /// Lets a session skip runs that should go to another session. A retry avoids the session on which it failed for ten
 /// seconds, if the queue has other sessions. A session that keeps failing gets only a few at-most-once runs. A worker
-/// that cannot read saved state gets no runs that have some. Skipped runs move to a separate subqueue to avoid
+/// gets no runs whose saved state it cannot read. Skipped runs move to a separate subqueue to avoid
 /// head-of-line blocking, and other sessions lease them first. All sessions skip a run that is <i>held</i>, because it
 /// is about to be removed.
 /// </summary>
@@ -20,8 +20,12 @@ internal sealed class SkippedRuns(
     private const int MaxSkippedPerSession = 1_024;
 
     // Skipped runs with saved state share one subqueue, which has this session number. They may wait indefinitely, so
-    // in a session's own subqueue they would block the runs behind them. Only Limits.MaxSavedStates bounds it.
+    // in a session's own subqueue they would block the runs behind them.
     private const uint AllSessions = 0;
+
+    // Those with step records have their own, so that they block no worker that reads only raw state.
+    private const uint RunsWithSteps = uint.MaxValue - 1;
+    private const WorkerCapabilities AllCapabilities = WorkerCapabilities.SavedState | WorkerCapabilities.Steps;
 
     // Held runs share another subqueue, so that they are free again as soon as their operation is stopped.
     private const uint HeldRuns = uint.MaxValue;
@@ -32,22 +36,28 @@ internal sealed class SkippedRuns(
     private readonly Subqueues _subqueues = ready.Subqueues;
 
     /// <summary>Finds the next run in a queue to lease to the session.</summary>
-    public bool TryFindNextRun(QueueState queue, SessionState session, bool readsSavedState, out NextRun next)
+    public bool TryFindNextRun(QueueState queue, SessionState session, WorkerCapabilities worker, out NextRun next)
     {
-        PromoteSkippedRun(queue, session, readsSavedState);
+        PromoteSkippedRun(queue, session, worker);
         while (ready.TryFindNextRun(queue, out next))
         {
             var ticket = next.Ticket;
             var isHeld = IsHeld(queue, ticket.Seq);
             if (isHeld
                 ? entry.WorkUnitsLeft < MinWorkUnitsToHold
-                : !MustSessionSkipRun(queue, session, readsSavedState, in ticket, entry.ClockMs))
+                : !MustSessionSkipRun(queue, session, worker, in ticket, entry.ClockMs))
             {
                 return !isHeld;
             }
 
-            var isShared = isHeld || savedStates.HasStateOrGroups(ticket.Seq);
-            var subqueue = GetOrAddSkippedSubqueue(queue, isHeld ? HeldRuns : isShared ? AllSessions : session.Number);
+            var required = savedStates.GetRequiredCapabilities(ticket.Seq);
+            var isShared = isHeld || required != WorkerCapabilities.None;
+            var subqueue = GetOrAddSkippedSubqueue(
+                queue,
+                isHeld ? HeldRuns
+                : required.HasFlag(WorkerCapabilities.Steps) ? RunsWithSteps
+                : isShared ? AllSessions
+                : session.Number);
             if (isShared)
             {
                 _subqueues.CompactIfWasteful(subqueue, queue.ReadyCount);
@@ -69,23 +79,23 @@ internal sealed class SkippedRuns(
     /// <summary>Whether the queue may have a ready run that this session is eligible to lease.</summary>
     /// <param name="queue">A queue with ready runs.</param>
     /// <param name="session">The requesting session.</param>
-    /// <param name="readsSavedState">See <see cref="GrantLeases.ReadsSavedState"/>.</param>
+    /// <param name="worker">See <see cref="GrantLeases.Capabilities"/>.</param>
     /// <param name="additional">The number of additional runs that will be ready by the time of the grant.</param>
     /// <param name="clockMs">The time of the grant.</param>
     public bool HasRunsForSession(
-        QueueState queue, SessionState session, bool readsSavedState, long additional, long clockMs)
+        QueueState queue, SessionState session, WorkerCapabilities worker, long additional, long clockMs)
     {
         var eligibleCount = queue.ReadyCount - queue.KeyThrottledRunCount + additional;
         var hasSharedRuns = false;
         foreach (var subqueue in _subqueues.ListFrom(queue.FirstSkippedSubqueueSlot))
         {
             ref readonly var row = ref _subqueues.Peek(subqueue);
-            if (row.SkippingSessionId is AllSessions or HeldRuns && row.Tickets.Count > 0)
+            if (row.SkippingSessionId is AllSessions or RunsWithSteps or HeldRuns && row.Tickets.Count > 0)
             {
                 // This subqueue is too long to count. If its first ticket is stale, a grant must drop that first.
                 var head = row.Tickets.First();
                 if (!_subqueues.IsValid(in head)
-                    || !MustStay(subqueue, queue, session, readsSavedState, in head, clockMs))
+                    || !MustStay(subqueue, queue, session, worker, in head, clockMs))
                 {
                     return true;
                 }
@@ -99,7 +109,7 @@ internal sealed class SkippedRuns(
             {
                 if (_subqueues.IsValid(in ticket))
                 {
-                    if (skipped == 0 && !MustSessionSkipRun(queue, session, readsSavedState, in ticket, clockMs))
+                    if (skipped == 0 && !MustSessionSkipRun(queue, session, worker, in ticket, clockMs))
                     {
                         return true;
                     }
@@ -143,14 +153,15 @@ internal sealed class SkippedRuns(
 
     // Each subqueue keeps a run only for its own reason, so that a run with another reason blocks no run behind it.
     private bool MustStay(
-        int subqueue, QueueState queue, SessionState session, bool readsSavedState, in Ticket ticket, long clockMs) =>
+        int subqueue, QueueState queue, SessionState session, WorkerCapabilities worker, in Ticket ticket,
+        long clockMs) =>
         _subqueues.Peek(subqueue).SkippingSessionId == HeldRuns
             ? IsHeld(queue, ticket.Seq)
-            : MustSessionSkipRun(queue, session, readsSavedState, in ticket, clockMs);
+            : MustSessionSkipRun(queue, session, worker, in ticket, clockMs);
 
     private bool MustSessionSkipRun(
-        QueueState queue, SessionState session, bool readsSavedState, in Ticket ticket, long clockMs) =>
-        (!readsSavedState && savedStates.HasStateOrGroups(ticket.Seq))
+        QueueState queue, SessionState session, WorkerCapabilities worker, in Ticket ticket, long clockMs) =>
+        (worker != AllCapabilities && !worker.HasFlag(savedStates.GetRequiredCapabilities(ticket.Seq)))
         || IsRetryForOtherSession(queue, session.Number, in ticket, clockMs)
         || (session.WorkerQuarantine.HasFailures
             && queues.GetRunPolicy(ticket.Seq, ticket.Queue, ticket.IsPlain).EffectiveMaxAttempts == 1
@@ -171,14 +182,14 @@ internal sealed class SkippedRuns(
     /// Moves one previously skipped run to the front of its priority level, if this session may lease it. Also unlinks
     /// empty subqueues, because this list is walked for every lease.
     /// </summary>
-    private void PromoteSkippedRun(QueueState queue, SessionState session, bool readsSavedState)
+    private void PromoteSkippedRun(QueueState queue, SessionState session, WorkerCapabilities worker)
     {
         ref var link = ref queue.FirstSkippedSubqueueSlot;
         for (var isOffered = false; link > 0 && !isOffered;)
         {
             var subqueue = link;
             if (_subqueues.TryPeekValidTicket(subqueue, out var head)
-                && !MustStay(subqueue, queue, session, readsSavedState, in head, entry.ClockMs))
+                && !MustStay(subqueue, queue, session, worker, in head, entry.ClockMs))
             {
                 _subqueues[subqueue].Tickets.RemoveFirst(pool);
                 _subqueues[queue[head.Priority].RequeuedSubqueueSlot].Tickets.Append(pool, in head);

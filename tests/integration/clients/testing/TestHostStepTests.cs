@@ -126,14 +126,13 @@ public sealed class TestHostStepTests : IAsyncLifetime
         var failed = await RunAsync(static async (job, stop) =>
         {
             await job.StepAsync("color", static () => new Paint(Color.Green), stop);
-            return await job.StepAsync("big", static () => new string('x', 5_000), stop);
+            return await job.StepAsync("big", static () => new string('x', 300_000), stop);
         });
 
         Assert.Equal((JobState.Dead, true), (failed.State, failed.HasFailedPermanently));
-        Assert.Equal("""{"steps":[["color","done",{"tint":"Green"}],["big","lost",5002]]}"""u8, failed.SavedState.Span);
-        Assert.Equal(
-            [("color", StepState.Finished), ("big", StepState.ValueLost)],
-            failed.Steps.Select(static step => (step.Name, step.State)));
+        var step = Assert.Single(failed.Steps);
+        Assert.Equal(("color", StepState.Finished), (step.Name, step.State));
+        Assert.Equal("""{"tint":"Green"}"""u8, step.Value.Span);
     }
 
     [Fact]

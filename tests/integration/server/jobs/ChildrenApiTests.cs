@@ -80,7 +80,7 @@ public sealed class ChildrenApiTests
         }
 
         var quota = $"'quota_bytes': '{bytes}'";
-        Assert.InRange(bytes, 300 * Engine.Limits.MaxResultBytes, 600 * Engine.Limits.MaxResultBytes);
+        Assert.InRange(bytes, 300 * Engine.Limits.MaxInlineResultBytes, 600 * Engine.Limits.MaxInlineResultBytes);
         Assert.False((await node.GetAsync("p")).HasChildren);
         Assert.Equal("CHILDREN_INCOMPLETE", await node.RunAsync(lease, Part(..100, quota)));
         Assert.Equal("CHILDREN_INCOMPLETE", await node.RunAsync(lease, Part(..100, quota)));

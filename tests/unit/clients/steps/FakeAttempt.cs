@@ -1,6 +1,7 @@
-using Google.Protobuf;
+using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using Sched.Sdk;
+using Sched.Server.Jobs;
 using Sched.Tests.Fakes;
 using Kind = Sched.V1.WorkerMessage.KindOneofCase;
 
@@ -22,6 +23,7 @@ internal enum AttemptEnding
 /// <summary>Runs one attempt of a handler on a real worker, against a fake cluster that records its requests.</summary>
 internal sealed class FakeAttempt(string savedState = "")
 {
+    private List<V1.Step>? _steps = StateSteps.Parse(Encoding.UTF8.GetBytes(savedState));
     private Action? _shutDown;
 
     /// <summary>Returns a request's response, or throws its error. Null selects the default response.</summary>
@@ -29,6 +31,7 @@ internal sealed class FakeAttempt(string savedState = "")
 
     public Func<JobWorkerOptions, JobWorkerOptions> Configure { get; init; } = static options => options;
 
+    /// <summary>The requests, except those that read the steps.</summary>
     public List<object> Requests { get; } = [];
 
     public bool HasReportedCaughtInterruption { get; private set; }
@@ -38,9 +41,10 @@ internal sealed class FakeAttempt(string savedState = "")
     /// <summary>The error of the ack.</summary>
     public string Error { get; private set; } = "";
 
-    public V1.SaveStateRequest[] Saves => [.. Requests.OfType<V1.SaveStateRequest>()];
+    public V1.SaveStepRequest[] Saves => [.. Requests.OfType<V1.SaveStepRequest>()];
 
-    public string[] States => Array.ConvertAll(Saves, static save => save.State.ToStringUtf8());
+    /// <summary>The job's steps after each save, in the notation of <see cref="State"/>.</summary>
+    public List<string> States { get; } = [];
 
     /// <summary>Returns the saved state that has these steps, written with single quotes.</summary>
     public static string State(string steps) => $$"""{"steps":[{{steps.Replace('\'', '"')}}]}""";
@@ -96,8 +100,28 @@ internal sealed class FakeAttempt(string savedState = "")
             return new V1.ReportCaughtInterruptionResponse();
         }
 
+        if (request is V1.ListStepsRequest list)
+        {
+            return Respond(request) ?? ListOneStep(list.FirstIndex);
+        }
+
         Requests.Add(request);
-        return Respond(request) ?? new V1.SaveStateResponse();
+        return Respond(request) ?? Save((V1.SaveStepRequest)request);
+    }
+
+    private V1.ListStepsResponse ListOneStep(int index) => new()
+    {
+        Steps = { _steps?.Skip(index).Take(1) ?? [] },
+        NextIndex = index + 1 < _steps?.Count ? index + 1 : 0,
+        HasRawState = _steps is null,
+    };
+
+    private V1.SaveStepResponse Save(V1.SaveStepRequest request)
+    {
+        var state = StateSteps.Write(_steps!, request.Step);
+        _steps = StateSteps.Parse(state);
+        States.Add(Encoding.UTF8.GetString(state.Span));
+        return new V1.SaveStepResponse { Suspended = request.SuspensionCase != default };
     }
 
     private AttemptEnding ToEnding(V1.WorkerMessage message)
@@ -118,8 +142,7 @@ internal sealed class FakeAttempt(string savedState = "")
 
     private V1.ServerMessage NewLease()
     {
-        var state = ByteString.CopyFromUtf8(savedState);
-        var lease = new V1.Lease { JobSeq = 7, Attempt = 1, Id = "job-1", Type = "t", SavedState = state };
+        var lease = new V1.Lease { JobSeq = 7, Attempt = 1, Id = "job-1", Type = "t", HasSaved = savedState != "" };
         return new() { Leases = new() { FirstToken = 1, Queue = "q", Namespace = "ns", Leases = { lease } } };
     }
 

@@ -37,13 +37,20 @@ public sealed partial class StepTests
             await Swallow(job.StepAsync("a", Throw, token));
             await job.StepAsync("b", static () => 1, token);
         },
+        ["'outer'|'nap'"] = static (job, token) =>
+            job.StepAsync("outer", stop => job.SleepAsync("nap", TimeSpan.Zero, stop), token),
+        ["'asked'|twice"] = static async (job, token) =>
+        {
+            await job.StepAsync("asked", static () => 1, token);
+            await job.WaitForSignalAsync<string>("asked", null, token);
+        },
         ["0|128"] = static (job, token) => job.StepAsync("", static () => 1, token),
         ["129|128"] = static (job, token) => job.StepAsync(new string('x', 129), static () => 1, token),
         ["GetCursor|StepAsync"] = static async (job, _) => await Task.FromResult(job.GetCursor<int>()),
         ["SaveCursorAsync|StepAsync"] = static (job, token) => job.SaveCursorAsync(1, token),
         ["WaitForAsync|StepAsync"] = static (job, token) => job.WaitForAsync(Other, null, token),
-        ["'a'|cursor|4096"] = static (job, token) =>
-            job.StepAsync("a", stop => job.SaveCursorAsync(new string('x', 5_000), stop), token),
+        ["'a'|cursor|262144"] = static (job, token) =>
+            job.StepAsync("a", stop => job.SaveCursorAsync(new string('x', 300_000), stop), token),
         ["'a'|cursor|JSON"] = static (job, token) =>
             job.StepAsync("a", stop => job.SaveCursorAsync(new Lossy(7), stop), token),
     };

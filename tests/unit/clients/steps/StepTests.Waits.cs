@@ -27,45 +27,12 @@ public sealed partial class StepTests
             "['a','done'],['b','done']",
         ];
         Assert.Equal(expected.Select(State), attempt.States);
-        Assert.DoesNotContain(attempt.Saves, static save => save.WithoutProgress);
 
         static async Task SaveTwiceAsync(JobContext job, CancellationToken stop)
         {
             await job.SaveCursorAsync(job.GetCursor<int>() + 1, stop);
             await job.SaveCursorAsync(job.GetCursor<int>() + 1, stop);
         }
-    }
-
-    [Theory]
-    [InlineData(",\"cursor\":\"row 7\"", "b row 7")]
-    [InlineData(""","cursor":null,"waiting":false""", "b ")]
-    [InlineData("", "b ")]
-    public void A_job_of_rc1_keeps_its_finished_steps_and_its_cursor(string rest, string ran)
-    {
-        var attempt = new FakeAttempt($$"""{"done":["a"],"step":"b"{{rest}}}""");
-
-        attempt.Run(async (job, token) =>
-        {
-            await job.StepAsync("a", () => _ran.Add("a"), token);
-            await job.StepAsync("b", () => _ran.Add($"b {job.GetCursor<string>()}"), token);
-        });
-
-        Assert.Equal([ran], _ran);
-        Assert.Equal([State("['a','done'],['b','done']")], attempt.States);
-    }
-
-    [Fact]
-    public void A_waiting_job_of_rc1_gets_the_outcome_of_its_wait()
-    {
-        var attempt = new FakeAttempt("""{"done":[],"step":"a","waiting":true}""")
-        {
-            Respond = Resume(TargetStatus.Succeeded, "other").Respond,
-        };
-
-        attempt.Run((job, token) =>
-            job.StepAsync("a", async stop => { await job.WaitForAsync(Other, null, stop); }, token));
-
-        Assert.Equal([State("['a','done']")], attempt.States);
     }
 
     [Fact]
@@ -93,9 +60,9 @@ public sealed partial class StepTests
     }
 
     [Fact]
-    public void A_suspension_keeps_the_cursor_ends_the_waits_of_other_steps_and_cannot_be_caught()
+    public void A_suspension_keeps_the_cursor_and_cannot_be_caught()
     {
-        var attempt = new FakeAttempt(State("['x','waiting'],['y','waiting',1],['a','started',{'row':7}]"));
+        var attempt = new FakeAttempt(State("['a','started',{'row':7}]"));
 
         var ending = attempt.Run(async (job, token) =>
         {
@@ -106,7 +73,7 @@ public sealed partial class StepTests
 
         var wait = Assert.Single(attempt.Saves).Wait;
         Assert.Equal((AttemptEnding.Silence, "other", 3_600), (ending, wait.Jobs.Single(), wait.Timeout.Seconds));
-        Assert.Equal([State("['y','started',1],['a','waiting',{'row':7}]")], attempt.States);
+        Assert.Equal([State("['a','waiting',{'row':7}]")], attempt.States);
         Assert.Empty(_ran);
     }
 
@@ -191,7 +158,7 @@ public sealed partial class StepTests
     [InlineData(TargetStatus.Succeeded, 0)]
     [InlineData(TargetStatus.Failed, 1)]
     [InlineData(TargetStatus.Pending, 1)]
-    public void A_failed_step_discards_an_unsuccessful_wait_without_making_progress(TargetStatus status, int saves)
+    public void A_failed_step_discards_an_unsuccessful_wait(TargetStatus status, int saves)
     {
         var attempt = Resume(status, "other");
 
@@ -205,8 +172,7 @@ public sealed partial class StepTests
             token));
 
         Assert.Equal(AttemptEnding.Retry, ending);
-        Assert.Equal(Enumerable.Repeat(State(""), saves), attempt.States);
-        Assert.All(attempt.Saves, static save => Assert.True(save.WithoutProgress));
+        Assert.Equal(Enumerable.Repeat(State("['a','started']"), saves), attempt.States);
         Assert.Contains(attempt.Log.Events, static each => each.Name == "HandlerThrew");
     }
 

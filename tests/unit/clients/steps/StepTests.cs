@@ -17,7 +17,7 @@ public sealed partial class StepTests
     private readonly List<string> _ran = [];
 
     [Fact]
-    public void An_empty_state_is_saved_first_and_then_each_step_in_the_shared_format()
+    public void A_job_asks_before_its_first_step_and_then_saves_each_step_once()
     {
         var attempt = new FakeAttempt();
         Upload? upload = null;
@@ -34,7 +34,7 @@ public sealed partial class StepTests
         Assert.Equal(
             [State(""), State(First), State($"{First},['b','done']"), State($"{First},['b','done'],['c','done',null]")],
             attempt.States);
-        Assert.Equal([true, false, false, false], attempt.Saves.Select(static save => save.WithoutProgress));
+        Assert.Equal([null, "é", "b", "c"], attempt.Saves.Select(static save => save.Step?.Name));
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed partial class StepTests
     [InlineData("['b','waiting']", "a,b,c", "['b','done'],['a','done'],['c','done']", 1)]
     [InlineData("['a','done'],['b','started','7']", "b7,c", "['a','done'],['b','done'],['c','done']", 0)]
     [InlineData(
-        "['x','new',[1.50]],['c','done']", "a,b", "['x','new',[1.50]],['c','done'],['a','done'],['b','done']", 1)]
+        "['x','done',[1.50]],['c','done']", "a,b", "['x','done',[1.50]],['c','done'],['a','done'],['b','done']", 1)]
     public void Steps_run_in_the_order_of_the_handler_and_unknown_steps_are_kept(
         string stored, string ran, string saved, int warnings)
     {
@@ -150,11 +150,6 @@ public sealed partial class StepTests
     [InlineData("""{"steps":[["a","done","text"]]}""")]
     [InlineData("""{"steps":[["a","done",{"id":"x","count":3}]]}""")]
     [InlineData("""{"steps":[["a","done"]]}""")]
-    [InlineData("""{"steps":[["a","new",1]]}""")]
-    [InlineData("""{"steps":[[7,"done"]]}""")]
-    [InlineData("""{"steps":[["a"]]}""")]
-    [InlineData("""{"row":7}""")]
-    [InlineData("[]")]
     [InlineData("row 7")]
     public void An_unreadable_value_or_state_is_left_to_another_build_even_if_the_handler_catches_it(string state)
     {
@@ -173,65 +168,85 @@ public sealed partial class StepTests
     }
 
     [Theory]
-    [InlineData(4_069, false)]
-    [InlineData(4_070, true)]
-    public void A_value_is_lost_only_if_the_state_would_exceed_its_limit(int length, bool isLost)
+    [InlineData(262_142, AttemptEnding.Success, 2)]
+    [InlineData(262_143, AttemptEnding.Fail, 1)]
+    public void A_value_can_have_256_KiB(int length, object expected, int saves)
     {
         var attempt = new FakeAttempt();
 
         var ending = attempt.Run((job, token) => Swallow(job.StepAsync("a", () => new string('x', length), token)));
 
-        Assert.Equal(isLost ? AttemptEnding.Fail : AttemptEnding.Success, ending);
-        Assert.Equal(isLost ? State("['a','lost',4072]").Length : 4_096, attempt.States[^1].Length);
+        Assert.Equal((expected, saves), (ending, attempt.Saves.Length));
     }
 
     [Theory]
-    [InlineData(false, "['big','lost',5002]", "'big'|5002|4096")]
-    [InlineData(true, "['big','lost']", "'big'|JSON")]
-    public void A_lost_value_fails_the_job_again_without_repeating_the_step(bool isLossy, string marker, string data)
+    [InlineData(false, "'big'|300002|262144")]
+    [InlineData(true, "'big'|JSON")]
+    public void A_step_whose_value_cannot_be_stored_stays_unfinished(bool isLossy, string data)
     {
-        Task HandleAsync(JobContext job, CancellationToken token) => isLossy
-            ? job.StepAsync("big", () => Note("big", new Lossy(7)), token)
-            : job.StepAsync("big", () => Note("big", new string('x', 5_000)), token);
-        var (first, second) = (new FakeAttempt(), new FakeAttempt(State(marker)));
+        var attempt = new FakeAttempt(State("['a','done']"));
 
-        Assert.Equal((AttemptEnding.Fail, AttemptEnding.Fail), (first.Run(HandleAsync), second.Run(HandleAsync)));
+        var ending = attempt.Run((job, token) => isLossy
+            ? job.StepAsync("big", static () => new Lossy(7), token)
+            : job.StepAsync("big", static () => new string('x', 300_000), token));
 
-        Assert.Equal(State(marker), first.States[^1]);
-        Assert.Equal(["big"], _ran);
-        Assert.All([first.Error, second.Error], error => MessageAssert.Mentions(error, $"{data}|{StartOver}"));
+        Assert.Equal(AttemptEnding.Fail, ending);
+        Assert.Empty(attempt.Saves);
+        MessageAssert.Mentions(attempt.Error, $"{data}|requeue");
     }
 
     [Fact]
-    public void A_step_whose_marker_would_not_fit_does_not_run()
+    public void A_step_beyond_the_limit_does_not_run()
     {
-        var attempt = new FakeAttempt(State($"['a','done','{new string('x', 4_050)}']"));
+        var stored = Enumerable.Range(0, 999).Select(static i => $"['{i}','done']");
+        var attempt = new FakeAttempt(State(string.Join(',', stored)));
 
-        var ending = attempt.Run((job, token) => job.StepAsync("b", () => _ran.Add("b"), token));
+        var ending = attempt.Run(async (job, token) =>
+        {
+            await job.StepAsync("a", () => _ran.Add("a"), token);
+            await job.StepAsync("b", () => _ran.Add("b"), token);
+        });
 
-        Assert.Equal(AttemptEnding.Fail, ending);
-        MessageAssert.Mentions(attempt.Error, "'b'|4077|4096");
-        Assert.Empty(_ran);
+        Assert.Equal((AttemptEnding.Fail, "a"), (ending, Assert.Single(_ran)));
+        MessageAssert.Mentions(attempt.Error, "'b'|1000");
+    }
+
+    [Fact]
+    public void While_space_is_short_a_job_asks_before_each_step_and_after_each_cursor()
+    {
+        var attempt = new FakeAttempt(State(""));
+        attempt.Respond = request =>
+            request is V1.SaveStepRequest ? new V1.SaveStepResponse { ShortOfSpace = attempt.Saves.Length < 4 } : null;
+
+        attempt.Run(static async (job, token) =>
+        {
+            await job.StepAsync("a", static () => 1, token);
+            await job.StepAsync("b", stop => job.SaveCursorAsync(1, stop), token);
+            await job.StepAsync("c", static () => 1, token);
+        });
+
+        Assert.Equal(["a", null, "b", null, "b", "c"], attempt.Saves.Select(static save => save.Step?.Name));
     }
 
     [Theory]
-    [InlineData(ErrorReasons.InvalidState, true)]
-    [InlineData(ErrorReasons.FeatureNotEnabled, false)]
-    public void A_job_that_cannot_save_ends_before_its_first_step(string reason, bool isPermanent)
+    [InlineData(ErrorReasons.InvalidState, AttemptEnding.Fail)]
+    [InlineData(ErrorReasons.StepsTooLarge, AttemptEnding.Fail)]
+    [InlineData(ErrorReasons.FeatureNotEnabled, AttemptEnding.Unsupported)]
+    public void A_job_that_cannot_save_ends_before_its_first_step(string reason, object expected)
     {
         var attempt = new FakeAttempt { Respond = _ => throw FakeCluster.Error(StatusCode.FailedPrecondition, reason) };
 
         var ending = attempt.Run((job, token) => Swallow(job.StepAsync("a", () => _ran.Add("a"), token)));
 
-        Assert.Equal(isPermanent ? AttemptEnding.Fail : AttemptEnding.Retry, ending);
-        MessageAssert.Mentions(attempt.Error, reason);
+        Assert.Equal(expected, ending);
+        MessageAssert.Mentions(attempt.Error, "'a'");
         Assert.Empty(_ran);
     }
 
     [Fact]
     public void A_job_that_waits_for_capacity_runs_no_step_and_is_not_acked()
     {
-        var attempt = new FakeAttempt { Respond = static _ => new V1.SaveStateResponse { WaitsForCapacity = true } };
+        var attempt = new FakeAttempt { Respond = static _ => new V1.SaveStepResponse { Suspended = true } };
 
         var ending = attempt.Run(async (job, token) =>
         {
@@ -317,9 +332,8 @@ public sealed partial class StepTests
     public async Task A_context_for_a_test_runs_steps_and_suspends_for_a_wait()
     {
         var stop = TestContext.Current.CancellationToken;
-        var job = JobContext.ForTest(savedState: """{"steps":[["a","done",1]]}"""u8.ToArray());
+        var job = JobContext.ForTest();
 
-        Assert.Equal(1, await job.StepAsync("a", static () => 0, stop));
         Assert.Equal(2, await job.StepAsync("b", static () => 2, stop));
         await Assert.ThrowsAsync<JobSuspendedException>(
             () => job.StepAsync("c", token => job.WaitForAsync(Other, null, token), stop));

@@ -33,6 +33,8 @@ public sealed partial class LimitTests
         [nameof(Limits.MaxHandlerPauseMs)] = n =>
             QueueRequests.Validate(new PutQueueRequest { Name = "q", MaxHandlerPause = Times.ToDuration(n) }) is null,
         [nameof(Limits.MaxPayloadBytes)] = n => Takes(new NewJob { Payload = Bytes(n) }),
+        [nameof(Limits.MaxLevel2PayloadBytes)] = n => new JobRequestConverter(0, AnyCaller.Anna, "default", 2)
+            .ValidateAndConvert(new NewJob { Type = "t", Payload = Bytes(n) }, "job", out _) is null,
         [nameof(Limits.MaxFollowUpMetadataBytes)] = n =>
         {
             NewJob next = new() { Type = "t" };
@@ -77,15 +79,18 @@ public sealed partial class LimitTests
         [nameof(Limits.MinSnoozeMs)] = n => Takes(new AckItem { Kind = AckKind.AckSnooze, DelayMs = n }),
 
         // Longer results and errors are truncated, not rejected.
-        [nameof(Limits.MaxResultBytes)] = n => Sched.Server.Jobs.StoredResult.Decode(WorkerMapper.ToAckItems(
-            new AckBlock { Items = { new AckItem { Kind = AckKind.AckSuccess, Result = Bytes(n) } } },
-            static _ => 1)[0].Detail).Result.Length == n,
+        [nameof(Limits.MaxInlineResultBytes)] = n => KeepsResult(n, keepsLargeResults: false),
+        [nameof(Limits.MaxResultBytes)] = n => KeepsResult(n, keepsLargeResults: true),
         [nameof(Limits.MaxErrorBytes)] = n => WorkerMapper.ToAckItems(
             new AckBlock { Items = { new AckItem { Kind = AckKind.AckFail, Error = new string('x', (int)n) } } },
             static _ => 1)[0].Detail.Length == n,
     };
 
     private static ByteString Bytes(long count) => ByteString.CopyFrom(new byte[count]);
+
+    private static bool KeepsResult(long bytes, bool keepsLargeResults) => StoredResult.Decode(WorkerMapper.ToAckItems(
+        new AckBlock { Items = { new AckItem { Kind = AckKind.AckSuccess, Result = Bytes(bytes) } } },
+        static _ => 1, keepsLargeResults)[0].Detail).Result.Length == bytes;
 
     private static bool Takes(NewJob job)
     {

@@ -10,6 +10,12 @@ public sealed partial class LimitTests
     {
         [nameof(Limits.MaxSavedStateBytes)] = n => InGroup(cluster =>
             cluster.Apply(new SaveState(LeaseFirstJob(cluster), 1, new byte[n], "")).Code == ResultCode.Done),
+        [nameof(Limits.MaxValueBytes)] = n => SavesSteps([(int)n]),
+        [nameof(Limits.MaxStepsPerJob)] = n => SavesSteps(new int[n]),
+        [nameof(Limits.MaxValueBytesPerJob)] = n => SavesSteps(Split(n)) || SendsSignals(Split(n)),
+        [nameof(Limits.MaxEarlySignalsPerJob)] = n => SendsSignals([.. Enumerable.Repeat(1, (int)n)]),
+        [nameof(Limits.MaxResultBytesPerGroup)] = n =>
+            new ChildGroupView(1, 1, 1, "g", 1, default) { ResultBytes = n }.ReturnsWholeResults,
         [nameof(Limits.MaxSavedStates)] = n => SavesAfter(n - 1, "other"),
         [nameof(Limits.MaxWaitReferences)] = n => InGroup(cluster =>
         {
@@ -80,6 +86,23 @@ public sealed partial class LimitTests
         Assert.Equal((Dependents * Limits.MaxWaitTargets) - Limits.MaxUnpinsPerEntry, cluster.Waits.ReferenceCount);
     }
 
+    private static int[] Split(long bytes) =>
+        [.. new byte[bytes].Chunk(Limits.MaxValueBytes).Select(static each => each.Length)];
+
+    private static bool SavesSteps(int[] sizes) => InGroup(cluster =>
+    {
+        var lease = LeaseFirstJob(cluster);
+        return sizes.Select((size, i) => new SaveStep(lease, i + 1, $"{i}", StepStatus.Finished, new byte[size]))
+            .All(step => cluster.Apply(step).Code == ResultCode.Done);
+    });
+
+    private static bool SendsSignals(int[] sizes) => InGroup(cluster =>
+    {
+        cluster.Submit(1);
+        return sizes.Select((size, i) => new SendSignal("default", 1, $"{i}", new byte[size]))
+            .All(signal => cluster.Apply(signal).Code == ResultCode.Done);
+    });
+
     // Beyond its namespace's share, a job needs precedence and the reserve.
     private static bool SavesWithinShare(NearLimitEngine cluster, SaveState save)
     {
@@ -100,8 +123,9 @@ public sealed partial class LimitTests
         return cluster.Engine.Namespaces.TryGetNumber(name, out var number) ? number : 0;
     }
 
-    private static bool SavesAfter(long earlierCount, string earlierNamespace) => InGroup(cluster =>
+    private static bool SavesAfter(long earlierCount, string earlierNamespace)
     {
+        using var cluster = new NearLimitEngine(FeatureLevels.Version1);
         var (lease, ns) = (LeaseFirstJob(cluster), PutNamespaceNamed(cluster, earlierNamespace));
         for (var i = 0; i < earlierCount; i++)
         {
@@ -109,7 +133,7 @@ public sealed partial class LimitTests
         }
 
         return SavesWithinShare(cluster, new SaveState(lease, 1, default, ""));
-    });
+    }
 
     private static bool Suspends(long timeoutMs, int earlierCount = 0) => InGroup(cluster =>
     {

@@ -40,6 +40,8 @@ public sealed class UndoRecordTests
 
         public Task<JobRecord> ReadJobAsync(long seq) => ReadAsync<JobRecord>("job");
 
+        public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => throw new NotSupportedException();
+
         public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => ReadAsync<OutcomeRecord>("outcome");
 
         public Task<NameRecord> ReadNameAsync(NameKey key) => ReadAsync<NameRecord>("key");

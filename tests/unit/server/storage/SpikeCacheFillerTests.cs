@@ -289,6 +289,8 @@ public sealed class SpikeCacheFillerTests : IDisposable
             return Task.FromResult(jobs);
         }
 
+        public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => throw new NotSupportedException();
+
         public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => throw new NotSupportedException();
     }
 }

@@ -21,8 +21,8 @@ public sealed class WorkerMessageTests
     }
 
     [Theory]
-    [InlineData(Limits.MaxResultBytes, false)]
-    [InlineData(Limits.MaxResultBytes + 1, true)]
+    [InlineData(Limits.MaxInlineResultBytes, false)]
+    [InlineData(Limits.MaxInlineResultBytes + 1, true)]
     [InlineData(1 << 20, true)]
     public void An_oversized_result_is_truncated_and_the_success_counts(int bytes, bool isCut)
     {
@@ -45,6 +45,6 @@ public sealed class WorkerMessageTests
 
         Assert.Equal(AckType.Success, item.AckType);
         var (result, isTruncated) = Sched.Server.Jobs.StoredResult.Decode(item.Detail);
-        Assert.Equal((Limits.MaxResultBytes, isCut), (result.Length, isTruncated));
+        Assert.Equal((Limits.MaxInlineResultBytes, isCut), (result.Length, isTruncated));
     }
 }

@@ -342,6 +342,18 @@ public static class FormatGenerators
         from session in UInt from slots in Int from jobs in Int from bytes in Long
             select (Command)new GrantResumableLeases(session, slots, jobs, bytes),
         SaveState,
+        from save in SaveState.Select(static each => (SaveState)each)
+        from status in Gen.Elements(Enum.GetValues<StepStatus>())
+        select (Command)new SaveStep(save.Lease, save.Number, save.Step, status, save.State)
+        {
+            Suspension = save.Suspension,
+            ResumeLimits = save.ResumeLimits,
+        },
+        from lease in Lease select (Command)new DeferRun(lease),
+        from space in Text from seq in Long from name in Text from value in Bytes
+            select (Command)new SendSignal(space, seq, name, value),
+        from slots in Gen.Choose(0, int.MaxValue) from bytes in Long from capabilities in Gen.Choose(0, 3)
+            select (Command)new GrantCapableLeases(7, slots, slots / 2, bytes, (WorkerCapabilities)capabilities),
         RunChildren,
         from numbers in Long.Two()
             from stage in Gen.Elements(Enum.GetValues<GroupStage>())

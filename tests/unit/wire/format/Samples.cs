@@ -273,6 +273,10 @@ internal static class Samples
         RunChildren, new ChildStep(3, GroupStage.Cancelling, 4, [5, 0, 300]),
         new SetMaintenancePause(true) { Note = "why" },
         new DrainSession(7), new RecordCaughtInterruption(new LeaseRef(7, 5, new FencingToken(9)), "e"u8.ToArray()),
+        new GrantCapableLeases(9, 16, 256, 1 << 20, WorkerCapabilities.SavedState | WorkerCapabilities.Steps),
+        new SaveStep(Lease, 3, "load", StepStatus.Finished, "7"u8.ToArray()) { Suspension = new([], 1_000) },
+        new DeferRun(Lease),
+        new SendSignal("ns", 5, "go", "7"u8.ToArray()),
     ];
 
     /// <summary>Commands of feature level 1 with the fields and values that level 2 adds.</summary>

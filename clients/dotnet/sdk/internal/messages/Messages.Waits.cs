@@ -3,6 +3,9 @@ namespace Sched.Sdk.Internal;
 /// <content>Conversions for dependencies and suspensions.</content>
 internal static partial class Messages
 {
+    public static V1.Suspension ToSuspension(WaitTargets targets, TimeSpan? timeout) =>
+        new() { Jobs = { targets.Jobs }, Batches = { targets.Batches }, Timeout = ToDuration(timeout) };
+
     public static WaitTargets? ToTargets(V1.Dependencies? after) =>
         after is null ? null : new WaitTargets { Jobs = [.. after.Jobs], Batches = [.. after.Batches] };
 

@@ -1,16 +1,16 @@
-using System.Globalization;
-using System.Text;
-using System.Text.Json;
+using System.Diagnostics;
 using System.Text.Json.Serialization.Metadata;
+using Google.Protobuf;
+using static Sched.V1.StepState;
 
 namespace Sched.Sdk.Internal;
 
 /// <summary>One execution of a step: its body, its cursor, its waits, and the save of its value.</summary>
-internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
+internal sealed class RunningStep(JobContext job, string name, SavedSteps steps)
 {
     private static readonly AsyncLocal<RunningStep?> Current = new();
 
-    // Protects the other fields, and keeps saves from several threads in the order of their states.
+    // Protects _outcome and _hasWaited while a cursor is saved.
     private readonly Lock _lock = new();
     private readonly JobContext _job = job;
     private StepExecution? _execution;
@@ -27,8 +27,10 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
     public StepExecution Execution =>
         LazyInitializer.EnsureInitialized(ref _execution, () => new StepExecution(this, name));
 
-    /// <summary>The state of the latest save. If the cluster rejects that save, the attempt ends.</summary>
-    public SavedSteps State { get; private set; } = state;
+    /// <summary>The cursor of the latest save; empty if there is none.</summary>
+    public ByteString Cursor => steps.Find(name)?.Value ?? ByteString.Empty;
+
+    private bool IsWaiting => steps.Find(name)?.State == StepWaiting;
 
     /// <summary>Returns the step whose body is calling. Fails the job if there is none.</summary>
     public static RunningStep Of(JobContext job, string method)
@@ -38,21 +40,6 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
             ? step
             : throw job.Fail($"{method} was called outside a step. Call it, and await it, inside StepAsync.");
     }
-
-    public static SavedStep NewLostMarker(string name, int? size) => new(
-        name,
-        SavedStep.Lost,
-        size is { } bytes
-            ? SavedSteps.ParseValue(Encoding.UTF8.GetBytes(bytes.ToString(CultureInfo.InvariantCulture)))
-            : null);
-
-    public static string DescribeLoss(JobContext job, SavedStep step, Exception? cause) =>
-        $"Step '{step.Name}' has finished, but its value "
-        + (step.Data is { } size
-            ? $"of {size} bytes does not fit into the {SavedSteps.MaxBytes} bytes that all steps share. Store the "
-                + "data elsewhere and return a reference."
-            : $"cannot be serialized as JSON. {cause?.Message ?? "Return another type."}")
-        + $" To repeat all steps, {job.StartOverHint}.";
 
     /// <summary>Runs the body and records the step as finished.</summary>
     public async Task RunAsync<T>(
@@ -64,25 +51,20 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
         await _job.ThrowIfEndedOrStoppedAsync();
         cancellationToken.ThrowIfCancellationRequested();
         _job.RunSaveChecks();
-        var (step, cause) = type is null ? (new SavedStep(name, SavedStep.Done), null) : ToFinishedStep(value, type);
-        var isLost = step.Status == SavedStep.Lost;
-        await SaveAsync(current => current.With(step), isProgress: !isLost, CancellationToken.None);
-        if (isLost)
-        {
-            throw _job.Fail(DescribeLoss(_job, step, cause), cause);
-        }
+        await SaveAsync(StepFinished, type is null ? ByteString.Empty : Serialize(value, type, "value"), default);
     }
 
-    public T? GetCursor<T>() => State.Find(name)?.Data is { } cursor
+    public T? GetCursor<T>() => Cursor is { IsEmpty: false } cursor
         ? _job.Read<T>(cursor, _job.Json.GetTypeInfo(typeof(T)), $"the cursor of step '{name}'")
         : default;
 
     public async Task SaveCursorAsync<T>(T cursor, CancellationToken cancellationToken)
     {
-        var data = SerializeCursor(cursor);
+        var value = Serialize(cursor, _job.Json.GetTypeInfo(typeof(T)), "cursor");
         cancellationToken.ThrowIfCancellationRequested();
         _job.RunSaveChecks();
-        await SaveAsync(current => WithCursor(current, data), isProgress: true, cancellationToken);
+        await SaveAsync(TakeStateForCursor(), value, cancellationToken);
+        await steps.AskIfNeededAsync(name);
     }
 
     public async Task<WaitOutcome> WaitForAsync(
@@ -96,17 +78,19 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
 
         try
         {
-            if (State.Find(name) is { Status: SavedStep.Waiting }
-                && await _job.GetWaitOutcomeAsync(cancellationToken) is { Targets.Count: > 0 } outcome)
+            if (IsWaiting && await _job.GetWaitOutcomeAsync(cancellationToken) is { Targets.Count: > 0 } outcome)
             {
                 return _outcome = Match(outcome, targets);
             }
 
-            // The cluster keeps only the last suspension's outcome, so any other step must wait again.
-            var waiting = new SavedStep(name, SavedStep.Waiting, State.Find(name)?.Data);
-            var json = CheckSize(State.WithoutWaitsExcept(name).With(waiting)).ToJson();
             _job.ThrowIfEnded();
-            return await _job.SuspendAsync(json, targets, timeout, name, cancellationToken);
+            var request = new V1.SaveStepRequest
+            {
+                Step = new V1.Step { Name = name, State = StepWaiting, Value = Cursor },
+                Wait = Messages.ToSuspension(targets, timeout),
+            };
+            await steps.SuspendAsync(request, cancellationToken);
+            throw new UnreachableException();
         }
         catch
         {
@@ -131,7 +115,7 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
         {
             // An outcome never changes, so every retry would fail in the same way unless it waits again.
             Volatile.Write(ref _hasReturned, true);
-            await SaveAsync(static current => current.WithoutWaitsExcept(null), false, CancellationToken.None)
+            await steps.SaveAsync(new V1.Step { Name = name, State = StepStarted, Value = Cursor }, default)
                 .ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             throw;
@@ -142,61 +126,48 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps state)
         }
     }
 
-    private Task SaveAsync(Func<SavedSteps, SavedSteps> change, bool isProgress, CancellationToken cancellationToken)
+    private async Task SaveAsync(V1.StepState state, ByteString value, CancellationToken cancellationToken)
     {
-        lock (_lock)
-        {
-            State = change(State);
-            return _job.SaveStepsAsync(State, name, isProgress, cancellationToken);
-        }
+        await steps.SaveAsync(new V1.Step { Name = name, State = state, Value = value }, cancellationToken);
+        await _job.ReleaseIfRequestedAsync($"{name} {state} {value.GetHashCode()}");
     }
 
     // A save before a resumed wait keeps the wait's outcome. A save after it lets the step wait again.
-    private SavedSteps WithCursor(SavedSteps current, JsonElement cursor)
+    private V1.StepState TakeStateForCursor()
     {
-        var isWaiting = current.Find(name) is { Status: SavedStep.Waiting } && _outcome is null;
-        if (_outcome is not null)
+        lock (_lock)
         {
+            if (_outcome is null)
+            {
+                return IsWaiting ? StepWaiting : StepStarted;
+            }
+
             (_outcome, _hasWaited) = (null, false);
-        }
-
-        return CheckSize(current.With(new SavedStep(name, isWaiting ? SavedStep.Waiting : SavedStep.Started, cursor)));
-    }
-
-    private JsonElement SerializeCursor<T>(T cursor)
-    {
-        var type = _job.Json.GetTypeInfo(typeof(T));
-        try
-        {
-            return SavedSteps.ParseValue(CheckedJson.Write(cursor, type));
-        }
-        catch (Exception error) when (CheckedJson.IsSerializerError(error))
-        {
-            throw _job.Fail($"The cursor of step '{name}' cannot be serialized as JSON. {error.Message}", error);
+            return StepStarted;
         }
     }
 
-    private (SavedStep Step, Exception? Cause) ToFinishedStep(object? value, JsonTypeInfo type)
+    private ByteString Serialize(object? value, JsonTypeInfo type, string noun)
     {
+        const string Requeue = "Then requeue the job, which repeats only this step.";
+        ByteString json;
         try
         {
-            var data = SavedSteps.ParseValue(CheckedJson.Write(value, type));
-            var done = new SavedStep(name, SavedStep.Done, data);
-            var fits = State.With(done).ToJson().Length <= SavedSteps.MaxBytes;
-            return (fits ? done : NewLostMarker(name, SavedSteps.SizeOf(data)), null);
+            json = SavedSteps.Serialize(value, type);
         }
         catch (Exception error)
         {
-            // The value's getters and converters can throw anything, and the step must not run again.
-            return (NewLostMarker(name, size: null), error);
+            // The value's getters and converters can throw anything, and a retry would only repeat the step's effect.
+            throw _job.Fail(
+                $"The {noun} of step '{name}' cannot be serialized as JSON. {error.Message} Use another type. "
+                + Requeue,
+                error);
         }
-    }
 
-    private SavedSteps CheckSize(SavedSteps next) => next.ToJson().Length is var size && size <= SavedSteps.MaxBytes
-        ? next
-        : throw _job.Fail(
-            $"With the cursor of step '{name}', the saved state has {size} bytes; the limit is {SavedSteps.MaxBytes}. "
-            + "Save a position, such as an offset or an ID, instead of data.");
+        return json.Length <= SavedSteps.MaxValueBytes ? json : throw _job.Fail(
+            $"The {noun} of step '{name}' has {json.Length} bytes; the limit is {SavedSteps.MaxValueBytes}. Store the "
+            + $"data elsewhere, and use a reference to it. {Requeue}");
+    }
 
     // Returns the outcome in the order of the targets.
     private WaitOutcome Match(WaitOutcome outcome, WaitTargets targets)

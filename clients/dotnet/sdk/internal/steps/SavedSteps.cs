@@ -1,100 +1,98 @@
 using System.Buffers;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Google.Protobuf;
 using Sched.Wire.Api.Json;
 
 namespace Sched.Sdk.Internal;
 
-/// <summary>One step in a job's saved state.</summary>
-/// <param name="Name">The step's name.</param>
-/// <param name="Status">One of this type's constants, or a status that a later version has added.</param>
-/// <param name="Data">The value, cursor or size, depending on the status; null if there is none.</param>
-internal sealed record SavedStep(string Name, string Status, JsonElement? Data = null)
-{
-    public const string Started = "started";
-    public const string Waiting = "waiting";
-    public const string Done = "done";
-    public const string Lost = "lost";
-
-    /// <summary>Returns the step as it was before its suspension; null if it had saved nothing.</summary>
-    public SavedStep? WithoutWait() => Status != Waiting ? this : Data is null ? null : this with { Status = Started };
-}
-
 /// <summary>
-/// The saved state of a job with steps. All clients use the same format: <c>{"steps":[[NAME,STATUS,DATA],…]}</c>, in
-/// the order in which the steps first saved.
+/// The steps of a job as one attempt knows them: those that it has read from the cluster, and its own saves. If the
+/// cluster rejects a save, the attempt ends.
 /// </summary>
-internal sealed class SavedSteps(IReadOnlyList<SavedStep> steps)
+internal sealed class SavedSteps(JobContext job)
 {
-    public static readonly int MaxBytes = FieldRanges.SaveStateRequest.StateLength.Max;
+    public const int MaxSteps = 1_000;
+    public static readonly int MaxValueBytes = FieldRanges.Step.ValueLength.Max;
+
+    private const int MaxDepth = 4_096;
 
     private static readonly JsonWriterOptions Compact =
-        new() { Encoder = MinimalJsonEncoder.Instance, MaxDepth = MaxBytes };
+        new() { Encoder = MinimalJsonEncoder.Instance, MaxDepth = MaxDepth };
 
-    public IReadOnlyList<SavedStep> Steps => steps;
+    // Protects _steps, and keeps saves from several threads in the order of their changes.
+    private readonly Lock _lock = new();
+    private readonly OrderedDictionary<string, V1.Step> _steps = new(StringComparer.Ordinal);
+    private bool _isLoaded = !job.HasSaved;
+    private volatile bool _mustAsk = !job.HasSaved;
 
-    /// <summary>Parses JSON of any depth that fits into the state.</summary>
-    /// <exception cref="JsonException">The text is not JSON.</exception>
-    public static JsonElement ParseValue(ReadOnlySpan<byte> json) =>
-        JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = MaxBytes });
+    /// <summary>The names in the order in which the steps first saved. Use it only between steps.</summary>
+    public ICollection<string> Names => _steps.Keys;
 
-    /// <summary>Reads a job's saved state. Returns null if it has another format.</summary>
-    public static SavedSteps? Parse(ReadOnlySpan<byte> json)
-    {
-        try
-        {
-            return new SavedSteps(json.IsEmpty ? [] : [.. ParseSteps(ParseValue(json))]);
-        }
-        catch (Exception error) when (error is JsonException or InvalidOperationException or KeyNotFoundException)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>Returns the number of bytes that a value takes in the state.</summary>
-    public static int SizeOf(JsonElement value) => Write(value.WriteTo).Length;
-
-    public SavedStep? Find(string name) => steps.FirstOrDefault(step => step.Name == name);
-
-    /// <summary>Returns the state with this step added or replaced.</summary>
-    public SavedSteps With(SavedStep step) => new(
-        Find(step.Name) is null ? [.. steps, step] : [.. steps.Select(each => each.Name == step.Name ? step : each)]);
-
-    /// <summary>Returns the state in which no step but this one waits.</summary>
-    /// <param name="name">The step to leave unchanged; null for none.</param>
-    public SavedSteps WithoutWaitsExcept(string? name) =>
-        new([.. steps.Select(step => step.Name == name ? step : step.WithoutWait()).OfType<SavedStep>()]);
-
-    public ReadOnlyMemory<byte> ToJson() => Write(json =>
-    {
-        json.WriteStartObject();
-        json.WriteStartArray("steps");
-        foreach (var step in steps)
-        {
-            json.WriteStartArray();
-            json.WriteStringValue(step.Name);
-            json.WriteStringValue(step.Status);
-            step.Data?.WriteTo(json);
-            json.WriteEndArray();
-        }
-
-        json.WriteEndArray();
-        json.WriteEndObject();
-    });
-
-    private static ReadOnlyMemory<byte> Write(Action<Utf8JsonWriter> write)
+    /// <summary>Returns a value as compact JSON.</summary>
+    public static ByteString Serialize(object? value, JsonTypeInfo type)
     {
         var buffer = new ArrayBufferWriter<byte>();
         using var json = new Utf8JsonWriter(buffer, Compact);
-        write(json);
+        Parse(CheckedJson.Write(value, type)).WriteTo(json);
         json.Flush();
-        return buffer.WrittenMemory;
+        return UnsafeByteOperations.UnsafeWrap(buffer.WrittenMemory);
     }
 
-    private static IEnumerable<SavedStep> ParseSteps(JsonElement state) =>
-        state.TryGetProperty("steps", out var steps) ? steps.EnumerateArray().Select(ParseStep) : Rc1Steps.Parse(state);
+    /// <exception cref="JsonException">The text is not JSON.</exception>
+    public static JsonElement Parse(ReadOnlySpan<byte> json) =>
+        JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = MaxDepth });
 
-    private static SavedStep ParseStep(JsonElement step) =>
-        step.GetArrayLength() is 2 or 3 && (step[0].GetString(), step[1].GetString()) is ({ } name, { } status)
-            ? new SavedStep(name, status, step.GetArrayLength() == 3 ? step[2] : null)
-            : throw new JsonException();
+    public V1.Step? Find(string name)
+    {
+        lock (_lock)
+        {
+            return _steps.GetValueOrDefault(name);
+        }
+    }
+
+    /// <summary>Reads the steps of earlier attempts, unless it has done so.</summary>
+    public async Task LoadAsync()
+    {
+        for (var index = 0; !_isLoaded; _isLoaded = index == 0)
+        {
+            var page = await job.ListStepsAsync(index);
+            (index, _mustAsk) = (page.NextIndex, _mustAsk || page.ShortOfSpace);
+            foreach (var step in page.HasRawState ? throw job.Unreadable("the job's raw state", null) : page.Steps)
+            {
+                _steps[step.Name] = step;
+            }
+        }
+    }
+
+    /// <summary>Makes the job save before its next step, which tells the cluster that it has moved on.</summary>
+    public void AskBeforeNextStep() => _mustAsk = true;
+
+    /// <summary>Lets the cluster end the attempt, if the job cannot save or space is short.</summary>
+    public Task AskIfNeededAsync(string name) =>
+        _mustAsk ? SendAsync(new V1.SaveStepRequest(), name, CancellationToken.None) : Task.CompletedTask;
+
+    public Task SaveAsync(V1.Step step, CancellationToken cancellationToken)
+    {
+        lock (_lock)
+        {
+            _steps[step.Name] = step;
+            return SendAsync(new V1.SaveStepRequest { Step = step }, step.Name, cancellationToken);
+        }
+    }
+
+    /// <summary>Saves a step that suspends the job. Returns only if the job already has the awaited signal.</summary>
+    public async Task SuspendAsync(V1.SaveStepRequest request, CancellationToken cancellationToken)
+    {
+        await job.PrepareSuspensionAsync();
+        _steps[request.Step.Name] = (await SendAsync(request, request.Step.Name, cancellationToken)).Step;
+    }
+
+    private async Task<V1.SaveStepResponse> SendAsync(
+        V1.SaveStepRequest request, string name, CancellationToken cancellationToken)
+    {
+        var response = await job.SaveStepAsync(request, name, cancellationToken);
+        _mustAsk = response.ShortOfSpace;
+        return response;
+    }
 }

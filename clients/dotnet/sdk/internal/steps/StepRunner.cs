@@ -1,17 +1,18 @@
 using System.Text.Json.Serialization.Metadata;
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
+using static Sched.V1.StepState;
 
 namespace Sched.Sdk.Internal;
 
 /// <summary>Runs the unfinished steps of one attempt, and returns the stored values of the finished steps.</summary>
 internal sealed partial class StepRunner(JobContext job)
 {
-    // Null until the attempt's first step.
-    private SavedSteps? _state;
-    private bool _hasState = !job.SavedState.IsEmpty;
     private bool _hasWarned;
 
     public StepSequence Sequence { get; } = new(job);
+
+    public SavedSteps Saved { get; } = new(job);
 
     /// <param name="name">The step's name.</param>
     /// <param name="body">The step's work.</param>
@@ -21,57 +22,56 @@ internal sealed partial class StepRunner(JobContext job)
         string name, Func<CancellationToken, Task<T>> body, JsonTypeInfo? type, CancellationToken cancellationToken) =>
         Sequence.RunAsync(name, async () =>
         {
-            _state ??= SavedSteps.Parse(job.SavedState.Span) ?? throw job.Unreadable("the job's saved state", null);
-            if (_state.Find(name) is null or { Status: SavedStep.Started or SavedStep.Waiting })
+            if (await PrepareIfUnfinishedAsync(name))
             {
-                await PrepareAsync(name, _state);
-                var step = new RunningStep(job, name, _state);
-                try
-                {
-                    await step.RunAsync(body, type, cancellationToken);
-                }
-                finally
-                {
-                    _state = step.State;
-                }
+                await new RunningStep(job, name, Saved).RunAsync(body, type, cancellationToken);
             }
 
-            return ReadValue<T>(_state.Find(name)!, type);
+            return type is null ? default! : job.Read<T>(Saved.Find(name)!.Value, type, $"the value of step '{name}'");
+        });
+
+    /// <summary>Runs a sleep or a wait for a signal. Returns the signal's value; empty if there is none.</summary>
+    public Task<ByteString> SuspendOnceAsync(V1.SaveStepRequest request, CancellationToken cancellationToken) =>
+        Sequence.RunAsync(request.Step.Name, async () =>
+        {
+            if (await PrepareIfUnfinishedAsync(request.Step.Name))
+            {
+                await Saved.SuspendAsync(request, cancellationToken);
+            }
+
+            return Saved.Find(request.Step.Name)!.Value;
         });
 
     // Finds every reason why the step could not be recorded, before it has any effect.
-    private async Task PrepareAsync(string name, SavedSteps state)
+    private async Task<bool> PrepareIfUnfinishedAsync(string name)
     {
-        if (state.With(RunningStep.NewLostMarker(name, int.MaxValue)).ToJson().Length > SavedSteps.MaxBytes)
+        await Saved.LoadAsync();
+        var stored = Saved.Find(name);
+        if (stored is { State: not (StepStarted or StepWaiting) })
+        {
+            return stored.State == StepFinished
+                ? false
+                : throw job.Unreadable($"step '{name}', which has the state {stored.State}", null);
+        }
+
+        if (stored is null && Saved.Names.Count >= SavedSteps.MaxSteps)
         {
             throw job.Fail(
-                $"Step '{name}' cannot run, because the {state.Steps.Count} earlier steps use {state.ToJson().Length} "
-                + $"of the {SavedSteps.MaxBytes} bytes of saved state. Return references instead of data, and use a "
-                + $"cursor or children instead of a step for each item. Then {job.StartOverHint}.");
+                $"Step '{name}' cannot run, because a job can have only {SavedSteps.MaxSteps} steps. Use a cursor or "
+                + $"children instead of a step for each item. Then {job.StartOverHint}.");
         }
 
         await job.ReleaseIfRequestedAsync(resumePoint: null);
-        if (!_hasState)
-        {
-            await job.SaveStepsAsync(state, name, isProgress: false, CancellationToken.None);
-            _hasState = true;
-        }
-
-        if (!_hasWarned && state.Find(name) is null
-            && state.Steps.FirstOrDefault(step => !Sequence.HasReached(step.Name)) is { } skipped)
+        await Saved.AskIfNeededAsync(name);
+        if (!_hasWarned && stored is null && job.HasSaved
+            && Saved.Names.FirstOrDefault(each => !Sequence.HasReached(each)) is { } skipped)
         {
             _hasWarned = true;
-            Log.StoredStepNotReached(job.Logger, job.Id, job.Type, name, skipped.Name);
+            Log.StoredStepNotReached(job.Logger, job.Id, job.Type, name, skipped);
         }
-    }
 
-    private T ReadValue<T>(SavedStep step, JsonTypeInfo? type) => step switch
-    {
-        { Status: SavedStep.Done } when type is null => default!,
-        { Status: SavedStep.Done, Data: { } value } => job.Read<T>(value, type, $"the value of step '{step.Name}'"),
-        { Status: SavedStep.Lost } => throw job.Fail(RunningStep.DescribeLoss(job, step, cause: null)),
-        _ => throw job.Unreadable($"step '{step.Name}', which has the status '{step.Status}' and no value", null),
-    };
+        return true;
+    }
 
     private static partial class Log
     {

@@ -96,11 +96,12 @@ internal sealed partial class WorkerLoop
             Version = _options.Version,
             JobTypes = { _handlers.AdvertisedTypes },
             ReadsColumns = true,
-            Capabilities = { LeaseColumns.KeyCapability },
+            Capabilities = { LeaseColumns.KeyCapability, LargeResultsCapability },
         };
         if (_options.ReadsSavedState)
         {
-            hello.Capabilities.Add(SavedStateCapability);
+            hello.Capabilities.Add(
+                _options.ReadsSteps ? [SavedStateCapability, StepsCapability] : [SavedStateCapability]);
         }
 
         if (_session is { } session)

@@ -7,25 +7,25 @@ namespace Sched.Sdk.Internal;
 internal sealed partial class WorkerLoop
 {
     private const string SavedStateCapability = "saved_state";
+    private const string StepsCapability = "steps";
+    private const string LargeResultsCapability = "large_results";
 
     // After this time, the request is sent again, because the worker may have found another leader.
     private static readonly TimeSpan LeaseCallTimeout = TimeSpan.FromSeconds(5);
 
     public JobWorkerOptions Options => _options;
 
-    /// <summary>
-    /// Numbers a save, and sends it after the lease's earlier saves. Returns false if the handler was asked to stop.
-    /// </summary>
-    /// <exception cref="SchedException">The cluster rejected the save.</exception>
-    public Task<bool> SaveAsync(Lease job, V1.SaveStateRequest request, CancellationToken cancellationToken) =>
-        _executor.RunAsync(() =>
-        {
-            job.SaveCount++;
-            request.Number = job.Context.SaveNumber + job.SaveCount;
-            var save = SaveAfterAsync(job.LastSave ?? Task.CompletedTask, job, request, cancellationToken);
-            job.LastSave = save;
-            return save;
-        });
+    /// <inheritdoc cref="SaveInOrderAsync"/>
+    public Task<V1.SaveStateResponse?> SaveAsync(
+        Lease job, V1.SaveStateRequest request, CancellationToken cancellationToken) => SaveInOrderAsync(
+        job, number => request.Number = number, (workers, options) => workers.SaveStateAsync(request, options),
+        response => (request.Wait is not null || response.WaitsForCapacity, response.Cancelling), cancellationToken);
+
+    /// <inheritdoc cref="SaveInOrderAsync"/>
+    public Task<V1.SaveStepResponse?> SaveAsync(
+        Lease job, V1.SaveStepRequest request, CancellationToken cancellationToken) => SaveInOrderAsync(
+        job, number => request.Number = number, (workers, options) => workers.SaveStepAsync(request, options),
+        static response => (response.Suspended, response.Cancelling), cancellationToken);
 
     /// <summary>Returns null if the handler was asked to stop.</summary>
     public Task<T?> CallAsync<T>(
@@ -78,33 +78,48 @@ internal sealed partial class WorkerLoop
         return true;
     }
 
-    private async Task<bool> SaveAfterAsync(
-        Task previous, Lease job, V1.SaveStateRequest request, CancellationToken cancellationToken)
+    /// <summary>
+    /// Numbers a save, and sends it after the lease's earlier saves. Returns null if the handler was asked to stop.
+    /// </summary>
+    /// <exception cref="SchedException">The cluster rejected the save.</exception>
+    private Task<T?> SaveInOrderAsync<T>(
+        Lease job, Action<long> setNumber, Func<V1Workers, CallOptions, AsyncUnaryCall<T>> start,
+        Func<T, (bool IsSuspended, bool IsCancelling)> read, CancellationToken cancellationToken)
+        where T : class
     {
-        // The previous save reports its error to its own caller.
-        await previous.ConfigureAwait(
-            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        var response = await CallWithLeaseAsync(
-            job, (workers, options) => workers.SaveStateAsync(request, options), cancellationToken);
-        if (response is null)
+        return _executor.RunAsync(() =>
         {
-            return false;
-        }
+            setNumber(job.Context.SaveNumber + ++job.SaveCount);
+            var save = SaveAfterAsync(job.LastSave ?? Task.CompletedTask);
+            job.LastSave = save;
+            return save;
+        });
 
+        async Task<T?> SaveAfterAsync(Task previous)
+        {
+            // The previous save reports its error to its own caller.
+            await previous.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            return await CallWithLeaseAsync(job, start, cancellationToken) is { } response
+                && !TryStopAfterSave(job, read(response))
+                    ? response
+                    : null;
+        }
+    }
+
+    private bool TryStopAfterSave(Lease job, (bool IsSuspended, bool IsCancelling) save)
+    {
         // A suspension ends the lease even if the job is being cancelled.
-        if (request.Wait is not null || response.WaitsForCapacity)
+        if (save.IsSuspended)
         {
             _leases.Suspend(job);
-            return false;
         }
-
-        if (response.Cancelling || _isStoppingInTime)
+        else if (save.IsCancelling || _isStoppingInTime)
         {
-            _leases.Stop(job, response.Cancelling ? StopReason.Cancelled : StopReason.WorkerStopping);
-            return false;
+            _leases.Stop(job, save.IsCancelling ? StopReason.Cancelled : StopReason.WorkerStopping);
         }
 
-        return true;
+        return save.IsSuspended || save.IsCancelling || _isStoppingInTime;
     }
 
     // Retries until the handler is asked to stop, and then returns null. A handler that is already stopping gets one

@@ -205,7 +205,7 @@ public sealed class CapacityTests : IDisposable
     [Fact]
     public void A_group_that_exceeds_the_byte_quota_with_the_kept_state_and_results_is_too_large()
     {
-        const long NeededBytes = Limits.MaxSavedStateBytes + (2 * Limits.MaxResultBytes) + ChildBytes;
+        const long NeededBytes = Limits.MaxSavedStateBytes + (2 * Limits.MaxInlineResultBytes) + ChildBytes;
         _cluster.SaveText(_roots[0]);
         _cluster.RunJobs(AckType.Success, _cluster.AwaitChildren(_roots[0], 2));
         var group = Group(_cluster.LeaseJob(1), 1, "next");

@@ -23,7 +23,7 @@ public sealed class ChildGroupTests : IDisposable
         _cluster.Advance(2 * Limits.MaxSuspensionMs);
         var run = _cluster.GetRun(Parent);
         Assert.Equal((RunState.Scheduled, FamilyWait.Children, 0), (run.State, run.FamilyWait, run.Attempts));
-        Assert.Equal(1 + ChildBytes + (2 * Limits.MaxResultBytes), _cluster.GetUsedBytes());
+        Assert.Equal(1 + ChildBytes + (2 * Limits.MaxInlineResultBytes), _cluster.GetUsedBytes());
 
         _cluster.RunJobs(AckType.Fail, children[1]);
 

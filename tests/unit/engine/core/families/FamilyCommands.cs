@@ -8,7 +8,7 @@ namespace Sched.Tests.Engine;
 internal static class FamilyCommands
 {
     /// <summary>What an empty child counts toward the byte quota while it is live.</summary>
-    public const long ChildBytes = 1 + Limits.MaxResultBytes;
+    public const long ChildBytes = 1 + Limits.MaxInlineResultBytes;
 
     public static RunChildren Group(
         LeaseRef parent, int count, string name = "g", ChildrenAction action = ChildrenAction.Start) =>

@@ -43,7 +43,7 @@ internal sealed class ForestHandler(KeyedEngine cluster, RandomForest forest)
             }
 
             kept += stage.Children is { Length: var count }
-                ? new Usage(0, count * Limits.MaxResultBytes, 0, CountReferences(count))
+                ? new Usage(0, count * Limits.MaxInlineResultBytes, 0, CountReferences(count))
                 : new Usage(0, isFirstStep ? Limits.MaxSavedStateBytes : 0, 0, 0);
         }
 

@@ -159,7 +159,7 @@ internal sealed class ForestRun : IDisposable
             Shortages.Add(claim is { IsWaiting: true } ? Engine.Capacity.FindShortage(claim) : FamilyLimit.None);
         }
 
-        bytes -= Limits.MaxResultBytes * _handler.LiveJobs.Select(Engine.Waits.FindSuspension)
+        bytes -= Limits.MaxInlineResultBytes * _handler.LiveJobs.Select(Engine.Waits.FindSuspension)
             .OfType<WaitView>().DistinctBy(static wait => wait.Targets[0].Target).Count();
         var lapsedCount = Engine.Capacity.GetPrecedence(1).Lapsed.Length;
         HasLostPrecedence |= lapsedCount > 0;

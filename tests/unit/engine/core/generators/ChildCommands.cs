@@ -145,7 +145,9 @@ internal sealed class ChildCommands(Random random, ModelState state)
         }
 
         var slots = session.Leased.Count + 4;
-        return [new GrantResumableLeases(session.Number, slots, slots, 1L << 30)];
+        return state.FeatureLevel >= 3
+            ? [new GrantCapableLeases(session.Number, slots, slots, 1L << 30, ResumeCommands.AllCapabilities)]
+            : [new GrantResumableLeases(session.Number, slots, slots, 1L << 30)];
     }
 
     // Sometimes the step is outdated, lists a wrong child, or skips a child.

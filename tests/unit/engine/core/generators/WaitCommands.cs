@@ -5,15 +5,15 @@ using Sched.Tests.Model;
 namespace Sched.Tests.Engine;
 
 /// <summary>
-/// Generates saves and suspensions, and turns other generated jobs into dependents. Waits have few targets,
-/// so that each log entry can settle all of them.
+/// Generates saves, suspensions and signals, and turns other generated jobs into dependents. Waits have few
+/// targets, so that each log entry can settle all of them.
 /// </summary>
 internal sealed class WaitCommands(Random random, ModelState state)
 {
     private const string Namespace = "default";
     private const int MaxVariedJobs = 12;
 
-    private SaveState? _lastSave;
+    private Command? _lastRequest;
 
     /// <summary>Returns the commands of one log entry, some of them changed, and often with one more.</summary>
     public Command[] Vary(Command[] commands)
@@ -29,6 +29,8 @@ internal sealed class WaitCommands(Random random, ModelState state)
 
     private Command Vary(Command command) => command switch
     {
+        GrantLeases grant when state.FeatureLevel >= 3 && random.Next(3) > 0 => new GrantCapableLeases(
+            grant.Session, grant.Slots, grant.WindowJobs, grant.WindowBytes, ResumeCommands.AllCapabilities),
         GrantLeases grant when random.Next(4) > 0 =>
             new GrantResumableLeases(grant.Session, grant.Slots, grant.WindowJobs, grant.WindowBytes),
         SubmitJobs { Namespace: Namespace, Jobs.Length: <= MaxVariedJobs } submit =>
@@ -46,12 +48,40 @@ internal sealed class WaitCommands(Random random, ModelState state)
             Dependencies = new Dependencies(Targets(), (WaitKind)random.Next(1, 4)),
         };
 
-    private Command? Next() => random.Next(10) switch
+    private Command? Next() => random.Next(state.FeatureLevel >= 3 ? 16 : 10) switch
     {
-        < 6 => Lease() is { } lease ? _lastSave = Save(lease) : null,
-        6 => _lastSave,
-        _ => Change(),
+        < 6 => Lease() is { } lease ? _lastRequest = Save(lease) : null,
+        6 => _lastRequest,
+        < 10 => Change(),
+        < 14 => Lease() is { } lease ? _lastRequest = SaveStep(lease) : null,
+        _ => _lastRequest = Signal(),
     };
+
+    private Command SaveStep(LeaseRef lease)
+    {
+        var step = new SaveStep(lease, random.Next(1, 6), $"step-{random.Next(3)}", default, new byte[random.Next(3)]);
+        var pause = new Suspension([], random.Next(3) == 0 ? 3_600_000 : random.Next(900, 9_000));
+        return random.Next(9) switch
+        {
+            0 => step with { Step = "", Value = default },
+            1 => step with { Status = StepStatus.Started },
+            2 => step with { Status = StepStatus.Finished },
+            3 => step with { Status = StepStatus.Finished, Suspension = pause },
+            4 => step with { Status = StepStatus.Waiting, Suspension = pause with { Targets = Targets() } },
+            5 => new DeferRun(lease),
+            _ => step with { Status = StepStatus.AwaitsSignal, Value = default, Suspension = pause },
+        };
+    }
+
+    // Mostly for a job that has waited for a signal or received one.
+    private SendSignal? Signal() =>
+        (Pick(each => each.Saved?.Signals.Count > 0 && random.Next(4) > 0) ?? Pick(each => each.State != RunState.None))
+            is { } run
+            ? new SendSignal(
+                Namespace, run.Seq,
+                run.Saved?.WaitingStep is [_, ..] name && random.Next(3) > 0 ? name : $"step-{random.Next(3)}",
+                new byte[random.Next(1, 3)])
+            : null;
 
     private SaveState Save(LeaseRef lease) =>
         new(lease, random.Next(30) == 0 ? 0 : random.Next(1, 6), new byte[random.Next(9)], $"step-{random.Next(3)}")

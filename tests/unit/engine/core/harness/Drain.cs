@@ -125,9 +125,12 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
             LiftLimits();
         }
 
-        var grants = sessions.Select(session => engine.Engine.FeatureLevel >= FeatureLevels.Version1
-            ? new GrantResumableLeases(session, 500, 500, 1L << 30)
-            : new GrantLeases(session, 500, 500, 1L << 30));
+        var grants = sessions.Select(session => engine.Engine.FeatureLevel switch
+        {
+            FeatureLevels.Initial => new GrantLeases(session, 500, 500, 1L << 30),
+            FeatureLevels.Version1 => new GrantResumableLeases(session, 500, 500, 1L << 30),
+            _ => new GrantCapableLeases(session, 500, 500, 1L << 30, ResumeCommands.AllCapabilities),
+        });
         Step(clockMs, [new AdvanceTime(clockMs), .. grants]);
         var acks = engine.Effects.GrantedLeases.Select(AckAll).ToArray<Command>();
         if (acks.Length > 0)

@@ -91,6 +91,8 @@ internal sealed class KeyedEngine : IDisposable
         return outcomes[0];
     }
 
+    public ValueRecord ReadValue(ValueKey key) => _store.ReadValue(key);
+
     /// <summary>Deletes the records that the engine no longer needs, and restores the engine from a snapshot.</summary>
     public void Restart()
     {

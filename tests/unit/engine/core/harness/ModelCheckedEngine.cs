@@ -113,7 +113,7 @@ internal sealed class ModelCheckedEngine : IDisposable
     public void CheckViews()
     {
         new ViewChecks(Engine, State).Check();
-        new WaitChecks(Engine, State).Check();
+        new WaitChecks(Engine, State, _store).Check();
         new UndoChecks(Engine, _check).Check();
         new FamilyChecks(Engine, State).Check();
         new HistoryChecks(Engine, State, _store).Check();

@@ -4,7 +4,7 @@ using Sched.Tests.Model;
 namespace Sched.Tests.Engine;
 
 /// <summary>Compares the engine's waits, saved states and pins with the reference model.</summary>
-internal sealed class WaitChecks(JobEngine engine, ModelState state)
+internal sealed class WaitChecks(JobEngine engine, ModelState state, InMemoryJobStore store)
 {
     public void Check()
     {
@@ -41,13 +41,14 @@ internal sealed class WaitChecks(JobEngine engine, ModelState state)
             wait is { HasEnded: true } && status == TargetStatus.Gone ? TargetStatus.Failed : status;
     }
 
-    private static void CheckSavedState(ModelRun run, SavedStateView? view)
+    private void CheckSavedState(ModelRun run, SavedStateView? view)
     {
         var isAsKnown = view is null || run.Saved is not { } saved
             ? view is null && run.Saved is null
             : view.HasState == run.HasSavedState
-                && view.State.Span.SequenceEqual((saved.LastSave?.State ?? default).Span)
-                && view.Step == (saved.LastSave?.Step ?? "")
+                && (view.StateKey is { } key ? store.ReadValue(key).Value : view.State).Span.SequenceEqual(saved.State)
+                && HasValues(view, saved)
+                && view.Step == saved.Step
                 && view.SuspensionCount == saved.Suspensions
                 && (view.EarlierFailureCount, view.Generation) == (saved.EarlierFailures, saved.Generation)
                 && view.GroupCount == saved.Groups.Count
@@ -57,6 +58,14 @@ internal sealed class WaitChecks(JobEngine engine, ModelState state)
             throw new ModelMismatchException($"The saved state of {run} is {view}, not {run.Saved?.LastSave}.");
         }
     }
+
+    private bool HasValues(SavedStateView view, ModelSavedState saved) =>
+        (view.Journal?.StepCount ?? 0, view.Journal?.Signals.Length ?? 0) == (saved.Steps.Count, saved.Signals.Count)
+        && saved.Steps.Index().All(step => store.ReadValue(view.GetKey(ValueKind.Step, step.Index)) is var record
+            && (record.Name, record.Status) == (step.Item.Step, step.Item.Status)
+            && record.Value.Span.SequenceEqual(step.Item.Value.Span))
+        && saved.Signals.Values.Index().All(signal =>
+            store.ReadValue(view.GetKey(ValueKind.Signal, signal.Index)).Value.Span.SequenceEqual(signal.Item));
 
     private void CheckWaiters()
     {

@@ -258,7 +258,8 @@ public sealed class SaveHandlerTests : IDisposable
     }
 
     private bool CanLease(bool readsSavedState) =>
-        _cluster.Engine.Sessions.CanLeaseFromQueue(1, Queue, 0, _cluster.ClockMs, readsSavedState);
+        _cluster.Engine.Sessions.CanLeaseFromQueue(
+            1, Queue, 0, _cluster.ClockMs, readsSavedState ? WorkerCapabilities.SavedState : default);
 
     private void SetByteQuota(long bytes) =>
         _cluster.Apply(new PutNamespace(Namespace, null) { Limits = new NamespaceLimits(PayloadBytes: bytes) });

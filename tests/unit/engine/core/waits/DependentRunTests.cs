@@ -142,7 +142,7 @@ public sealed class DependentRunTests : IDisposable
 
         Assert.Equal(ResultCode.Duplicate, _cluster.SubmitOne(dependency).Code);
         Assert.Equal(RunState.Ready, _cluster.SubmitOne(After(1)).State);
-        Assert.Equal(2 + (2 * Limits.QuotaBytesPerWaitTarget) + Limits.MaxResultBytes, _cluster.GetUsedBytes());
+        Assert.Equal(2 + (2 * Limits.QuotaBytesPerWaitTarget) + Limits.MaxInlineResultBytes, _cluster.GetUsedBytes());
 
         _cluster.Apply(new CancelJobs(Namespace, [.. Ids(2), .. Ids(3)], Force: false));
         Assert.Equal(ResultCode.Done, _cluster.SubmitOne(dependency).Code);

@@ -25,6 +25,12 @@ public sealed class WaitCoverageTests
         StaleSaveRejected,
         JobOfBlockSaved,
         StartedOver,
+        SignalAccepted,
+        SignalRepeated,
+        SignalOvertaken,
+        SignalTimedOut,
+        EarlySignalUsed,
+        Deferred,
     }
 
     [Fact]
@@ -47,6 +53,14 @@ public sealed class WaitCoverageTests
         {
             _blockJobs.UnionWith(result.Items.Where(_ => command is SubmitBlock).Select(static item => item.RunSeq));
             Note(Situation.StaleSaveRejected, command is SaveState && result.Code == ResultCode.LeaseLost);
+            Note(Situation.SignalAccepted, command is SendSignal && result.Code == ResultCode.Done);
+            Note(Situation.SignalRepeated, command is SendSignal && result.Code == ResultCode.Duplicate);
+            Note(Situation.SignalOvertaken, result.Code == ResultCode.AlreadySignalled);
+            Note(Situation.SignalTimedOut, result.Code == ResultCode.SignalTimedOut);
+            Note(
+                Situation.EarlySignalUsed,
+                command is SaveStep { Status: StepStatus.AwaitsSignal } && result.Code == ResultCode.Done);
+            Note(Situation.Deferred, command is DeferRun && result.Code == ResultCode.WaitsForCapacity);
             Note(
                 Situation.CycleRejected,
                 result.Code == ResultCode.WaitCycle || result.Items.Any(item => item.Code == ResultCode.WaitCycle));

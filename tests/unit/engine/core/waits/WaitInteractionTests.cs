@@ -108,7 +108,7 @@ public sealed class WaitInteractionTests : IDisposable
         Assert.Equal(ResultCode.Done, _cluster.SaveText(_suspension.Lease).Code);
         _cluster.Apply(new PutNamespace(KeyedEngine.Namespace, null)
         {
-            Limits = new NamespaceLimits(PayloadBytes: Limits.MaxSavedStateBytes + Limits.MaxResultBytes),
+            Limits = new NamespaceLimits(PayloadBytes: Limits.MaxSavedStateBytes + Limits.MaxInlineResultBytes),
         });
 
         var submitted = _cluster.Apply(
@@ -117,7 +117,7 @@ public sealed class WaitInteractionTests : IDisposable
         Assert.Equal([ResultCode.PayloadQuota, ResultCode.Done], submitted.Items.Select(static item => item.Code));
         var usedBytes = _cluster.GetUsedBytes();
         Assert.Equal(ResultCode.Done, _cluster.Apply(_suspension with { Number = 2 }).Code);
-        Assert.Equal(usedBytes + Limits.QuotaBytesPerWaitTarget + Limits.MaxResultBytes, _cluster.GetUsedBytes());
+        Assert.Equal(usedBytes + Limits.QuotaBytesPerWaitTarget + Limits.MaxInlineResultBytes, _cluster.GetUsedBytes());
     }
 
     [Fact]
