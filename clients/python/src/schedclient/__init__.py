@@ -32,6 +32,7 @@ from ._models import (
     BatchState,
     ChildGroup,
     ChildOrigin,
+    ChildOutcome,
     FailedChild,
     JobInfo,
     JobState,
@@ -65,8 +66,9 @@ from ._schedule_info import (
     ScheduleState,
     UpcomingOccurrence,
 )
-from ._waits import AwaitedTarget, ChildOutcome, WaitOutcome
-from ._worker.context import AsyncJobContext, JobContext, StopReason, current_job
+from ._waits import AwaitedTarget, WaitOutcome
+from ._worker.context import AsyncJobContext, JobContext, current_job
+from ._worker.lease import StopReason
 from ._worker.settings import WorkerOptions
 from ._worker.worker import Worker
 

@@ -6,11 +6,10 @@ from typing import Any, TypeVar
 from . import _io
 from ._core import Core, check_prepared
 from ._durations import Duration
-from ._handles import AsyncJobHandle, JobHandle
+from ._handles import AsyncJobHandle, JobHandle, waiting_for
 from ._models import BatchInfo
 from ._options import PreparedJob
 from ._transport import segment
-from ._worker.context import waiting_for
 
 R = TypeVar("R")
 

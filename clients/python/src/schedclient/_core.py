@@ -7,7 +7,7 @@ import secrets
 import time
 from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from . import _io, _tracing
 from ._codec import (
@@ -29,7 +29,6 @@ from ._scalars import check_text, show
 from ._submitter import Outcome, Submitter, links_of
 from ._transport import Transport, back_off, segment
 from ._unapplied import UnappliedDeclarations
-from ._worker.context import RunMiddleware
 
 H = TypeVar("H")
 Info = TypeVar("Info", JobInfo, BatchInfo)
@@ -53,14 +52,14 @@ class Handler:
 class Core:
     def __init__(self, transport: Transport, name: str | None) -> None:
         self.transport = transport
-        transport.core = self
+        transport._core = self
         self.name = name
         self.definitions: dict[str, Handler] = {}
         self.handlers: dict[str, Handler] = {}  # The definitions that are not external.
         self.queues: dict[str, Json] = {}
         self.schedules: dict[str, tuple[PreparedJob[Any] | str, Json]] = {}
         self.submit_middleware: list[SubmitMiddleware] = []
-        self.run_middleware: list[RunMiddleware] = []
+        self.run_middleware: list[Callable[[Any], Any]] = []
         self.has_started_worker = False
         self.unapplied = UnappliedDeclarations()
         self._submitter: Submitter | None = None
@@ -256,8 +255,13 @@ def with_unique_key(job: PreparedJob[Any], unique_key: str) -> PreparedJob[Any]:
     return job._using({"unique_key": check_text("unique_key", unique_key), "on_conflict": "LATEST"})
 
 
+def core_of(part: PreparedJob[Any] | Transport) -> Core:
+    """Returns the client that a job or a transport belongs to. Their modules are below this one."""
+    return cast(Core, part._core)
+
+
 def _check_content_type(job: PreparedJob[Any], content_type: str) -> None:
-    if job._payload.get("content_type") == JSON_TYPE and job.type in job._core.definitions:
+    if job._payload.get("content_type") == JSON_TYPE and job.type in core_of(job).definitions:
         check_readable_as_json(job.type, content_type)
 
 

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ._contract import RETRYABLE_BY_REASON
 from ._durations import Duration, to_timedelta
-from ._models import JobInfo
+from ._models import ChildOutcome, JobInfo
 from ._scalars import redact_tokens
-
-if TYPE_CHECKING:
-    from ._waits import ChildOutcome
 
 UNKNOWN, INVALID_ARGUMENT, DEADLINE_EXCEEDED, PERMISSION_DENIED, RESOURCE_EXHAUSTED = 2, 3, 4, 7, 8
 NOT_FOUND, INTERNAL, UNAVAILABLE, UNAUTHENTICATED = 5, 13, 14, 16

@@ -1,6 +1,8 @@
 """Handles of submitted jobs."""
 
 from collections.abc import AsyncGenerator, AsyncIterator, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Generic, TypeVar, Unpack, cast
 
 from . import _io
@@ -12,9 +14,21 @@ from ._hints import missing_attribute
 from ._models import JobInfo, JobState, Json
 from ._options import CancelOptions, DueOptions, RequeueOptions, check_options
 from ._transport import segment
-from ._worker.context import waiting_for
 
 R_co = TypeVar("R_co", covariant=True)
+
+AWAITED_PATHS = ContextVar[list[str]]("schedclient.awaited_paths")
+
+
+@contextmanager
+def waiting_for(path: str) -> Iterator[None]:
+    """If a handler is calling, records that it waits for the jobs that a GET of the path returns."""
+    awaited = AWAITED_PATHS.get([])
+    awaited.append(path)
+    try:
+        yield
+    finally:
+        awaited.remove(path)
 
 
 class _Handle(Generic[R_co]):

@@ -3,13 +3,15 @@
 import base64
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
-from typing import Any, Self
+from typing import Any, Generic, Self, TypeVar
 
 Json = dict[str, Any]
+
+R_co = TypeVar("R_co", covariant=True)
 
 _UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
@@ -298,3 +300,28 @@ def parse_pauses(message: Json) -> tuple[Pause, ...]:
         Pause(PauseSource(each["source"]), parse_time(each.get("until")), each.get("note", ""), each.get("key"))
         for each in message.get("pauses", ())
     )
+
+
+@dataclass(frozen=True, slots=True)
+class ChildOutcome(Generic[R_co]):
+    """How a child finished. ``index`` is its position in its group, and ``error`` the start of its last error.
+
+    ``status`` is as in ``WaitTarget``, but never PENDING. FAILED means that the child is DEAD or UNKNOWN.
+    """
+
+    id: str
+    index: int
+    status: str
+    error: str
+    _read_result: Callable[[int], R_co] = field(repr=False, compare=False)
+
+    @property
+    def succeeded(self) -> bool:
+        return self.status == "SUCCEEDED"
+
+    def result(self) -> R_co:
+        """Returns the child's result. A result that was too large or could not be stored fails the parent permanently.
+
+        Raises ``ChildFailed`` if the child has not succeeded, and ``ResultError`` if the result has another type.
+        """
+        return self._read_result(self.index)

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from types import MappingProxyType, NoneType, UnionType
 from typing import (
-    TYPE_CHECKING,
     Any,
     Generic,
     Literal,
@@ -30,9 +29,6 @@ from ._hints import suggest_option, suggest_spelling
 from ._models import Json
 from ._scalars import check_choice, check_flag, check_integer, check_text, show
 
-if TYPE_CHECKING:
-    from ._core import Core
-
 R_co = TypeVar("R_co", covariant=True)
 
 
@@ -53,7 +49,7 @@ class PreparedJob(Generic[R_co]):
     _payload: Json = field(repr=False)
     _options: Json
     _result: ValueCodec = field(repr=False)
-    _core: "Core" = field(repr=False, compare=False)
+    _core: object = field(repr=False, compare=False)  # See core_of.
 
     @property
     def options(self) -> Mapping[str, Any]:

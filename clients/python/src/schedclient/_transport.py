@@ -13,7 +13,7 @@ import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, TypeVar
+from typing import Any, ClassVar, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
 import aiohttp
@@ -28,9 +28,6 @@ from ._models import Json
 from ._paths import proxy_safe
 from ._scalars import redact
 from ._splitting import MAX_RESETS, may_be_size_reset
-
-if TYPE_CHECKING:
-    from ._core import Core
 
 T = TypeVar("T")
 
@@ -110,7 +107,7 @@ class Transport:
     stand_in: ClassVar[Callable[["Transport", str, str, object], Json] | None] = None
     """In test mode, it answers the requests of all clients instead of a cluster."""
 
-    core: "Core"
+    _core: object  # See core_of.
 
     def __init__(
         self,

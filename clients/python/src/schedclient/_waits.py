@@ -1,20 +1,16 @@
-"""The outcomes of the jobs, batches and children that a job has waited for."""
+"""The outcomes of the jobs and batches that a job has waited for."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
+from typing import Any, TypeVar, overload
 
 from ._codec import UNTYPED, typed_result
+from ._definitions import Definition
 from ._errors import ResultError
 from ._models import Json, WaitTarget
 
-if TYPE_CHECKING:
-    from ._definitions import Definition
-
 R = TypeVar("R")
-R_co = TypeVar("R_co", covariant=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,31 +43,6 @@ class WaitOutcome:
 
     targets: list[AwaitedTarget]
     timed_out: bool
-
-
-@dataclass(frozen=True, slots=True)
-class ChildOutcome(Generic[R_co]):
-    """How a child finished. ``index`` is its position in its group, and ``error`` the start of its last error.
-
-    ``status`` is as in ``WaitTarget``, but never PENDING. FAILED means that the child is DEAD or UNKNOWN.
-    """
-
-    id: str
-    index: int
-    status: str
-    error: str
-    _read_result: Callable[[int], R_co] = field(repr=False, compare=False)
-
-    @property
-    def succeeded(self) -> bool:
-        return self.status == "SUCCEEDED"
-
-    def result(self) -> R_co:
-        """Returns the child's result. A result that was too large or could not be stored fails the parent permanently.
-
-        Raises ``ChildFailed`` if the child has not succeeded, and ``ResultError`` if the result has another type.
-        """
-        return self._read_result(self.index)
 
 
 def parse_dependencies(response: Json) -> list[AwaitedTarget]:

@@ -6,23 +6,20 @@ Payloads and results are converted in the handler's thread. The coroutines run o
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import urlencode
 
 from .._codec import encode_request, read_result, typed_result
 from .._contract import MAX_JOBS_PER_REQUEST
 from .._errors import ChildFailed, ResultError, SchedError
-from .._models import Json, WaitTarget
+from .._models import ChildOutcome, Json, WaitTarget
 from .._options import PreparedJob
 from .._splitting import MAX_ITEM_BYTES_PER_REQUEST, body_of
 from .._submitter import count_that_fits
-from .._waits import ChildOutcome
 from .group_identity import identity_of
 from .guard import CallGuard
+from .lease import Lease
 from .settings import log
-
-if TYPE_CHECKING:
-    from .lease import Lease
 
 MAX_CHILDREN = 10_000
 MAX_LISTED_FAILURES = 10
@@ -102,7 +99,7 @@ class GroupRunner:
             log.warning(
                 "Job %s passes other payloads to its group '%s' than an earlier attempt did. It gets the results of "
                 "the existing children, by position.",
-                self._lease.context.id,
+                self._lease.id,
                 self._name,
             )
         validated, quota_bytes = 0, 0

@@ -3,52 +3,39 @@
 from __future__ import annotations
 
 import itertools
-import threading
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager, AbstractContextManager, contextmanager
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from contextvars import ContextVar
 from datetime import datetime
-from enum import StrEnum
-from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
+from typing import Any, TypeVar, cast, overload
 
 from .. import _io
 from .._codec import UNTYPED, escape_surrogates, typed_result
 from .._contract import MAX_PROGRESS_NOTE_CHARS
+from .._definitions import Definition
 from .._durations import Duration, to_seconds
 from .._errors import JobCancelledError, ResultError
-from .._models import Json, Progress, parse_time
+from .._models import ChildOutcome, Progress, parse_time
 from .._options import JobRef, PreparedJob
-from .._waits import AwaitedTarget, ChildOutcome, WaitOutcome, parse_dependencies
+from .._waits import AwaitedTarget, WaitOutcome, parse_dependencies
 from .children import MAX_CHILDREN, GroupRunner
 from .guard import CallGuard
+from .lease import Lease, StopReason
 from .steps import StepRunner
-
-if TYPE_CHECKING:
-    from .._definitions import Definition
-    from .lease import Lease
 
 R = TypeVar("R")
 
 MAX_OUTPUT_BYTES = 1_000_000
 
 
-class StopReason(StrEnum):
-    """Why a handler should stop."""
-
-    CANCELLED = "CANCELLED"
-    RUN_TIMEOUT = "RUN_TIMEOUT"
-    LEASE_LOST = "LEASE_LOST"
-    WORKER_STOPPING = "WORKER_STOPPING"
-    SUSPENDED = "SUSPENDED"
-
-
 class JobContext:
     """The running job. It can be used from any thread. In a coroutine, use ``aio`` for the methods that it has."""
 
-    def __init__(self, job: Json, queue: str, lease: Lease) -> None:
+    def __init__(self, lease: Lease) -> None:
+        job = lease.job
         self.id: str = job["id"]
         self.type: str = job["type"]
-        self.queue = queue
+        self.queue = lease.queue
         self.attempt: int = job["attempt"]
         """1 for the first attempt."""
         self.execution_id: str = job["execution_id"]
@@ -64,21 +51,11 @@ class JobContext:
         self.scheduled_fire_time: datetime | None = parse_time(job.get("scheduled_fire_time_local"))
         """For a schedule run: its fire time, with the UTC offset of the schedule's time zone."""
         self.time_zone: str = job.get("time_zone", "")
-        self.stop_reason: StopReason | None = None
         self._lease = lease
         self._guard = CallGuard(lease)
         self._steps = StepRunner(lease, self._guard)
         self._has_lost_task = False  # Another job has cancelled a task that this job started.
-        self._output = bytearray()
-        self._progress: Progress | None = None
         self._job = job
-        self._awaited: list[str] = []
-
-    @property
-    def _stopped(self) -> threading.Event:
-        """Most jobs never need it. Unlike with ``cached_property``, all threads get the same event."""
-        event: threading.Event = vars(self).setdefault("_stop_event", threading.Event())
-        return event
 
     @property
     def aio(self) -> AsyncJobContext:
@@ -86,13 +63,18 @@ class JobContext:
         return AsyncJobContext(self)
 
     @property
+    def stop_reason(self) -> StopReason | None:
+        """Why the handler should stop, or None."""
+        return self._lease.stop_reason
+
+    @property
     def cancelled(self) -> bool:
         """Whether the handler should stop. A coroutine is also cancelled; other functions must check this regularly."""
-        return self.stop_reason is not None
+        return self._lease.cancelled
 
     def wait_cancelled(self, timeout: Duration | None = None) -> bool:
         """Blocks until the handler should stop, for at most ``timeout``, and returns ``cancelled``."""
-        return self._stopped.wait(None if timeout is None else to_seconds("timeout", timeout))
+        return self._lease.stopped.wait(None if timeout is None else to_seconds("timeout", timeout))
 
     def raise_if_cancelled(self) -> None:
         """Raises ``JobCancelledError`` if the handler should stop. Returning instead would report success."""
@@ -106,13 +88,13 @@ class JobContext:
 
         # The cluster counts UTF-16 code units.
         units = escape_surrogates(note).encode("utf-16-le")[: 2 * MAX_PROGRESS_NOTE_CHARS]
-        self._progress = Progress(int(percent), units.decode("utf-16-le", "ignore"))
+        self._lease.progress = Progress(int(percent), units.decode("utf-16-le", "ignore"))
         self._lease.request_report()
 
     def print(self, *values: object) -> None:
         """Appends a line to the job's output, up to 1 MB. ``schedctl job log`` and the dashboard show it live."""
-        if len(self._output) < MAX_OUTPUT_BYTES:
-            self._output += (" ".join(map(str, values)) + "\n").encode("utf-8", "replace")
+        if len(self._lease.output) < MAX_OUTPUT_BYTES:
+            self._lease.output += (" ".join(map(str, values)) + "\n").encode("utf-8", "replace")
             self._lease.request_report()
 
     @overload
@@ -255,17 +237,6 @@ class AsyncJobContext:
 RunMiddleware = Callable[[JobContext], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
 
 CURRENT_JOB = ContextVar[JobContext]("schedclient.current_job")
-
-
-@contextmanager
-def waiting_for(path: str) -> Iterator[None]:
-    """If a handler is calling, records that it waits for the jobs that a GET of the path returns."""
-    awaited = job._awaited if (job := CURRENT_JOB.get(None)) else []
-    awaited.append(path)
-    try:
-        yield
-    finally:
-        awaited.remove(path)
 
 
 def current_job() -> JobContext:

@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 
 from .._errors import SchedError
 from .._transport import Transport
-from .context import JobContext
+from .lease import Lease
 from .poller import QueuePoller
 from .settings import log
 
@@ -18,11 +18,11 @@ MAX_READS_PER_HANDLER = 3
 
 async def watch_waits(transport: Transport, pollers: Sequence[QueuePoller]) -> None:
     """Warns once per attempt, until it is cancelled."""
-    earlier: dict[JobContext, list[str]] = {}
-    warned: set[JobContext] = set()
+    earlier: dict[Lease, list[str]] = {}
+    warned: set[Lease] = set()
     while True:
         await asyncio.sleep(CHECK_SECONDS)
-        waits = {job: job._awaited.copy() for poller in pollers for job in poller.jobs}
+        waits = {job: job.awaited_paths.copy() for poller in pollers for job in poller.leases}
         blocked = [poller.queue for poller in pollers if poller.are_all_slots_waiting]
         warned &= waits.keys()
         for job in waits.keys() - warned:
@@ -39,8 +39,8 @@ async def watch_waits(transport: Transport, pollers: Sequence[QueuePoller]) -> N
         earlier = waits
 
 
-async def _find_cause(transport: Transport, waiter: JobContext, path: str, blocked: Collection[str]) -> str | None:
-    if not blocked and not waiter.key:
+async def _find_cause(transport: Transport, waiter: Lease, path: str, blocked: Collection[str]) -> str | None:
+    if not blocked and not waiter.job.get("key"):
         return None
     try:
         response = await transport.call("GET", path)

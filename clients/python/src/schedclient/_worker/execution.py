@@ -13,8 +13,9 @@ from .. import _tracing
 from .._codec import UNSTORED_RESULT, escape_surrogates, read_payload, to_json
 from .._core import Handler
 from .._errors import ChildFailed, Fail, RateLimited, Snooze, UnreadablePayload
+from .._handles import AWAITED_PATHS
 from .._models import Json
-from .context import CURRENT_JOB, RunMiddleware
+from .context import CURRENT_JOB, JobContext, RunMiddleware
 from .exits import await_until_exit, call_until_exit
 from .inbox import Inbox
 from .lease import Lease
@@ -42,6 +43,7 @@ class Execution:
         self._handler = handler
         self._middleware = middleware
         self._lease = lease
+        self.context = JobContext(lease)
         self._loop = loop
         self._task: asyncio.Task[Any] | None = None
         self._is_awaiting = False
@@ -89,8 +91,8 @@ class Execution:
             nonlocal ack
             ack = await self._run_coroutine()
 
-        self._task = self._loop.create_task(run(), name=f"job {self._lease.context.id}")
-        protect_task(self._task, self._lease.context)
+        self._task = self._loop.create_task(run(), name=f"job {self._lease.id}")
+        protect_task(self._task, self.context)
         self._task.add_done_callback(lambda _: on_return(ack))
 
     def _cancel_task(self) -> None:
@@ -102,7 +104,7 @@ class Execution:
             return None
         with self._scope():
             try:
-                attempt = run_coroutine(self._middleware, self._lease.context, lambda: await_until_exit(self._call()))
+                attempt = run_coroutine(self._middleware, self.context, lambda: await_until_exit(self._call()))
                 return self._success(await self._await(attempt))
             except BaseException as error:  # Even sys.exit() ends only the job. It would otherwise stop the event loop.
                 return self._failure(error)
@@ -112,7 +114,7 @@ class Execution:
             return None
         with self._scope():
             try:
-                return self._success(run_function(self._middleware, self._lease.context, self._block, self._loop))
+                return self._success(run_function(self._middleware, self.context, self._block, self._loop))
             except BaseException as error:
                 return self._failure(error)
 
@@ -124,7 +126,7 @@ class Execution:
 
     async def _await(self, awaitable: Awaitable[Any]) -> Any:
         self._task, self._is_awaiting = asyncio.current_task(), True
-        if self._lease.context.cancelled and not self._handler.is_coroutine:
+        if self._lease.cancelled and not self._handler.is_coroutine:
             self._cancel_task()
         try:
             return await awaitable
@@ -135,20 +137,21 @@ class Execution:
         return self._handler.codec.call(read_payload(self._lease.job))
 
     def _scope(self) -> contextlib.AbstractContextManager[Any]:
-        CURRENT_JOB.set(self._lease.context)
+        CURRENT_JOB.set(self.context)
+        AWAITED_PATHS.set(self._lease.awaited_paths)
         CURRENT_CALLS.set(self._calls)
-        return _tracing.run_span(self._lease.job, self._lease.context.queue)
+        return _tracing.run_span(self._lease.job, self._lease.queue)
 
     def _success(self, result: Any) -> Json:
-        self._lease.context._guard.observe()
-        if ending := self._lease.context._guard.close(has_returned=True):
+        self.context._guard.observe()
+        if ending := self.context._guard.close(has_returned=True):
             return self._failure(ending)
         if result is None:
             return {"success": None}
         try:
             return {"success": to_json(self._handler.codec.result.dump(result))[:MAX_TEXT_CHARS]}
         except Exception as error:  # The work is done, so it must not be repeated.
-            log.warning("The result of job %s could not be stored: %s", self._lease.context.id, error)
+            log.warning("The result of job %s could not be stored: %s", self._lease.id, error)
             return {"success": _shorten(f"{UNSTORED_RESULT}{error}")}
 
     def _failure(self, error: BaseException) -> Json:
@@ -159,7 +162,7 @@ class Execution:
             return {"retry": f"{type(error).__name__} was raised, and could not be described."}
 
     def _describe_failure(self, error: BaseException) -> Json:
-        guard = self._lease.context._guard
+        guard = self.context._guard
         guard.observe(error)
         error = guard.close(has_returned=False) or error
         if self._lease.is_suspended:
@@ -179,7 +182,7 @@ class Execution:
                 return {"rate_limited": {**pause, "message": _shorten(error.reason)}}
             _tracing.record_failure(error)
             if isinstance(error, UnreadablePayload):
-                log.error("Job %s waits for another build. %s", self._lease.context.id, error)
+                log.error("Job %s waits for another build. %s", self._lease.id, error)
                 return {"unreadable_payload": _shorten(str(error))}
             if isinstance(error, Fail):
                 return {"fail": _shorten(str(error) or "Fail")}
@@ -190,7 +193,7 @@ class Execution:
         while frames and frames.tb_next and frames.tb_frame.f_globals.get("__name__", "").startswith("schedclient."):
             frames = frames.tb_next
         text = _shorten("".join(traceback.format_exception(type(error), error, frames)))
-        context = self._lease.context
+        context = self.context
         if context.cancelled:
             log.warning("Job %s was stopped: %s.", context.id, context.stop_reason)
             return self._lease.interrupted(f"\n{text}")

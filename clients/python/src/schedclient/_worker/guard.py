@@ -6,12 +6,10 @@ import asyncio
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, NoReturn
+from typing import NoReturn
 
 from .._errors import Fail, JobCancelledError, Suspended, UnreadableState
-
-if TYPE_CHECKING:
-    from .lease import Lease
+from .lease import Lease
 
 MAX_NAME_CHARS = 128
 
@@ -35,7 +33,6 @@ class CallGuard:
         self._ending: BaseException | None = None
         self._is_closed = False
         self._has_interrupted = False
-        self.has_caught_interruption = False
 
     def fail(self, message: str) -> NoReturn:
         """Fails the job permanently."""
@@ -51,8 +48,7 @@ class CallGuard:
         self._has_interrupted = not isinstance(ending, Fail)
         if isinstance(ending, Fail) or not isinstance(ending, Exception):
             raise ending
-        context = self._lease.context
-        raise (JobCancelledError(context.stop_reason) if context.cancelled else Suspended()) from ending
+        raise (JobCancelledError(self._lease.stop_reason) if self._lease.cancelled else Suspended()) from ending
 
     def observe(self, error: BaseException | None = None) -> None:
         """Notes if the handler's code has gone on after an interruption, or has raised this other exception."""
@@ -60,7 +56,7 @@ class CallGuard:
             isinstance(error, BaseExceptionGroup) and error.subgroup(_INTERRUPTIONS) is not None
         )
         if (self._has_interrupted or self._lease.is_suspended) and not is_interruption:
-            self.has_caught_interruption = True
+            self._lease.has_caught_interruption = True
 
     def check(self) -> None:
         """Raises if the attempt has ended, or if the handler should stop."""
@@ -70,8 +66,8 @@ class CallGuard:
             raise RuntimeError("The handler has already returned. Finish its steps and children before that.")
         if self._lease.is_suspended:
             self.end(Suspended())
-        if self._lease.context.cancelled:
-            self.end(JobCancelledError(self._lease.context.stop_reason))
+        if self._lease.cancelled:
+            self.end(JobCancelledError(self._lease.stop_reason))
 
     def check_at_safe_point(self) -> None:
         """Like ``check``, but a stopping worker also releases the job, because no work would be lost."""
@@ -108,7 +104,7 @@ class CallGuard:
             yield
         except BaseException as error:
             self.observe(error)
-            if self._lease.context.cancelled or self._has_interrupted:
+            if self._lease.cancelled or self._has_interrupted:
                 self.end(error)
             raise
         finally:

@@ -9,11 +9,11 @@ from typing import Any
 from .._core import Handler
 from .._io import io_thread
 from .._models import Json
-from .context import RunMiddleware, StopReason
+from .context import RunMiddleware
 from .execution import Execution
 from .inbox import Inbox
 from .keep_alive import KeepAlive
-from .lease import Lease
+from .lease import Lease, StopReason
 from .loop_guard import guard_loop
 from .settings import WorkerSettings, log
 from .threads import DefaultExecutor, ThreadPool
@@ -107,7 +107,7 @@ class HandlerHost:
 
     async def _release_if_shutting_down(self, ack: Json | None, lease: Lease) -> Json | None:
         """The stop signal may also have reached the handler's subprocesses, so its failure uses no attempt."""
-        if ack is None or "retry" not in ack or lease.context.stop_reason not in (None, StopReason.WORKER_STOPPING):
+        if ack is None or "retry" not in ack or lease.stop_reason not in (None, StopReason.WORKER_STOPPING):
             return ack
         await self.loop_responds(SIGNAL_SECONDS)
         return {"release": True} if self.shutdown.is_set() else ack
@@ -121,16 +121,16 @@ class HandlerHost:
         log.error(
             "Lost a slot: %s %s of type '%s' did not stop within %g s of %s. %d are lost; the worker exits at %d.",
             "an asyncio.to_thread or sync_to_async call of job" if execution.ack.done() else "job",
-            lease.context.id,
-            lease.context.type,
+            lease.id,
+            lease.type,
             self.settings.stop_grace,
-            lease.context.stop_reason or "the end of its handler",
+            lease.stop_reason or "the end of its handler",
             len(self.lost),
             limit,
         )
 
         # The handlers that outlast a shutdown must not make it skip the application's cleanup.
-        if len(self.lost) >= limit and lease.context.stop_reason is not StopReason.WORKER_STOPPING:
+        if len(self.lost) >= limit and lease.stop_reason is not StopReason.WORKER_STOPPING:
             self._exhaust()
 
     def _exhaust(self) -> None:

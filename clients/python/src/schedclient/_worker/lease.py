@@ -3,19 +3,20 @@
 import asyncio
 import base64
 import contextlib
+import threading
 import time
 from collections.abc import Callable
 from dataclasses import asdict
+from enum import StrEnum
 from functools import cached_property
 from typing import NoReturn
 
 from .._codec import UNSTORED_RESULT
 from .._core import Core
 from .._errors import INVALID_ARGUMENT, JobCancelledError, SchedError, Suspended
-from .._models import Json, parse_seconds
+from .._models import Json, Progress, parse_seconds
 from .._transport import back_off
 from .ack_batcher import AckBatcher
-from .context import JobContext, StopReason
 from .settings import WorkerSettings, log
 
 # The job was reassigned or has finished.
@@ -36,6 +37,16 @@ UNWIND_SECONDS = 1.0
 PROBE_SECONDS = 0.05
 
 
+class StopReason(StrEnum):
+    """Why a handler should stop."""
+
+    CANCELLED = "CANCELLED"
+    RUN_TIMEOUT = "RUN_TIMEOUT"
+    LEASE_LOST = "LEASE_LOST"
+    WORKER_STOPPING = "WORKER_STOPPING"
+    SUSPENDED = "SUSPENDED"
+
+
 class Lease:
     def __init__(
         self,
@@ -49,12 +60,19 @@ class Lease:
         self.core = core
         self.job = job
         self.name: str = job["lease"]
-        self.context = JobContext(job, queue, self)
+        self.id: str = job["id"]
+        self.type: str = job["type"]
+        self.queue = queue
+        self.stop_reason: StopReason | None = None
+        self.output = bytearray()
+        self.progress: Progress | None = None
+        self.awaited_paths: list[str] = []
         self.stop_requested: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.is_left_to_expire = False
         """If set, no ack is sent, so the attempt ends with the session, as if the worker had been killed."""
         self.is_suspended = False
         """If set, a suspension has ended the lease, so no ack is sent."""
+        self.has_caught_interruption = False
         self._may_be_suspended = False
         self._has_passed_proxy = False
         self._save_number = int(job.get("save_number", 0))
@@ -80,16 +98,26 @@ class Lease:
     _heartbeat_due = cached_property(lambda _: asyncio.Event())
     _output_due = cached_property(lambda _: asyncio.Event())
 
+    @property
+    def stopped(self) -> threading.Event:
+        """Most jobs never need it. Unlike with ``cached_property``, all threads get the same event."""
+        event: threading.Event = vars(self).setdefault("_stop_event", threading.Event())
+        return event
+
+    @property
+    def cancelled(self) -> bool:
+        return self.stop_reason is not None
+
     def may_start(self) -> bool:
         """Whether the lease is certainly still held. The handler's own thread calls this just before it starts."""
         now = time.monotonic()
         is_recent = now - self._confirmed_at < self._settings.session_ttl / 2
-        return is_recent and (self._deadline is None or now < self._deadline) and not self.context.cancelled
+        return is_recent and (self._deadline is None or now < self._deadline) and not self.cancelled
 
     def stop(self, reason: StopReason) -> None:
-        if self.context.stop_reason is None:
-            self.context.stop_reason = reason
-            self.context._stopped.set()
+        if self.stop_reason is None:
+            self.stop_reason = reason
+            self.stopped.set()
             if reason is StopReason.SUSPENDED:
                 self.loop.call_later(UNWIND_SECONDS, self._announce_stop)
             else:
@@ -102,7 +130,7 @@ class Lease:
 
     def interrupted(self, detail: str) -> Json:
         """Returns the ack for a handler that was asked to stop and did not succeed."""
-        reason = self.context.stop_reason
+        reason = self.stop_reason
         if reason is StopReason.WORKER_STOPPING:
             return {"release": True}
         if reason is StopReason.RUN_TIMEOUT:
@@ -126,7 +154,7 @@ class Lease:
 
     async def heartbeat(self) -> None:
         sent_at, body = time.monotonic(), {"heartbeat": True}
-        progress = self.context._progress
+        progress = self.progress
         try:
             response = await self._transport.call(
                 "POST", self._path, body | ({"progress": asdict(progress)} if progress else {}), timeout=RETRY_SECONDS
@@ -169,7 +197,7 @@ class Lease:
             return
         if not self.is_suspended:
             await self._send_ack(ack, batcher, stopping)
-        if self.context._guard.has_caught_interruption:
+        if self.has_caught_interruption:
             await self._report_caught_interruption()
 
     async def _send_ack(self, ack: Json, batcher: AckBatcher, stopping: asyncio.Event) -> None:
@@ -184,7 +212,7 @@ class Lease:
             except SchedError as error:
                 if error.reason == "ALREADY_ACKED":
                     return
-                log.warning("The ack for job %s was not accepted: %s", self.context.id, error)
+                log.warning("The ack for job %s was not accepted: %s", self.id, error)
                 if error.reason in LOST_REASONS or (stopping.is_set() and time.monotonic() > give_up_at):
                     return
                 if not is_replaced and await self._is_content_rejected(error):
@@ -246,7 +274,7 @@ class Lease:
         log.warning(
             "The handler of job %s caught a suspension or a stop, so its error handling may have run although nothing "
             "had failed. Catch Exception, and not BaseException.",
-            self.context.id,
+            self.id,
         )
         with contextlib.suppress(SchedError):
             path = f"{self._path}/caught-interruption"
@@ -263,20 +291,20 @@ class Lease:
                     f"{self._path}/{resource}",
                     body,
                     timeout=RETRY_SECONDS,
-                    may_retry=lambda: not self.context.cancelled,
+                    may_retry=lambda: not self.cancelled,
                 )
             except SchedError as error:
                 if error.reason in LOST_REASONS:
                     self.stop(StopReason.LEASE_LOST)
                 elif not error.transient:
                     raise
-                if self.context.cancelled:
-                    raise JobCancelledError(self.context.stop_reason) from error
+                if self.cancelled:
+                    raise JobCancelledError(self.stop_reason) from error
 
     def _report(self) -> None:
         self._has_report = False
         self._output_due.set()
-        if self.context._progress is not None:
+        if self.progress is not None:
             self._heartbeat_due.set()
         self._start_reporters()
 
@@ -306,7 +334,7 @@ class Lease:
             await asyncio.sleep(REPORT_SECONDS)
 
     async def _send_output(self) -> None:
-        if not (output := self.context._output):
+        if not (output := self.output):
             return
         session, fencing_token, job_seq = self.name.split(".")
         async with self._output_lock:
@@ -319,7 +347,7 @@ class Lease:
                         "POST", f"/v1/sessions/{session}/output", {"pieces": [piece]}, timeout=15
                     )
                 except SchedError as error:
-                    log.warning("The output of job %s could not be stored: %s", self.context.id, error)
+                    log.warning("The output of job %s could not be stored: %s", self.id, error)
                     return
                 self._output_stored = int(response["lengths"][0])
                 if self._output_stored == offset:

@@ -14,9 +14,8 @@ from .._models import Json
 from .._transport import back_off, segment
 from . import settings
 from .ack_batcher import AckBatcher
-from .context import JobContext, StopReason
 from .host import HandlerHost
-from .lease import Lease, may_have_expired
+from .lease import Lease, StopReason, may_have_expired
 from .settings import log
 from .step_state import keep_state_text
 
@@ -41,13 +40,13 @@ class QueuePoller:
         self._slots = asyncio.Semaphore(host.settings.slots)
 
     @property
-    def jobs(self) -> list[JobContext]:
-        return [lease.context for lease in self._leases.values()]
+    def leases(self) -> list[Lease]:
+        return list(self._leases.values())
 
     @property
     def are_all_slots_waiting(self) -> bool:
         """Whether every slot has a handler that waits for another job."""
-        return sum(bool(job._awaited) for job in self.jobs) >= self._host.settings.slots
+        return sum(bool(lease.awaited_paths) for lease in self.leases) >= self._host.settings.slots
 
     async def run(self) -> None:
         """Polls until the worker stops, and then waits for the jobs."""
@@ -134,10 +133,10 @@ class QueuePoller:
     async def _supervise(self, lease: Lease) -> None:
         lease.start_maintenance()
         try:
-            if handler := self._core.handlers.get(lease.context.type):
+            if handler := self._core.handlers.get(lease.type):
                 ack = await self._execute(handler, lease)
             else:
-                log.warning("There is no handler for jobs of type '%s'.", lease.context.type)
+                log.warning("There is no handler for jobs of type '%s'.", lease.type)
                 ack = {"unsupported_type": True}
             if "release" in ack:
                 # A poll in progress would take the job again. Aborting the poll could lose jobs in transit, which the
@@ -156,7 +155,7 @@ class QueuePoller:
         async with self._slots:
             if self._is_interrupted:
                 lease.stop(StopReason.WORKER_STOPPING)
-            while not lease.context.cancelled:
+            while not lease.cancelled:
                 if ack := await self._host.execute(handler, lease):
                     return ack
 

@@ -11,7 +11,7 @@ import json
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 
 from .. import _io
 from .._codec import ValueCodec, return_annotation, to_exact_json
@@ -22,11 +22,9 @@ from .._options import JobRef, job_ids
 from .._scalars import show
 from .._waits import WaitOutcome, parse_wait_outcome
 from .guard import CallGuard
+from .lease import Lease
 from .settings import log
 from .step_state import MAX_STATE_BYTES, StepRecord, decode_state, encode_state
-
-if TYPE_CHECKING:
-    from .lease import Lease
 
 # No marker of a lost value is longer.
 LARGEST_MARKER = StepRecord("lost", "9" * 10)
@@ -152,7 +150,7 @@ class StepRunner:
         if record is None and skipped and not self._has_warned:
             self._has_warned = True
             message = "Job %s runs the new step '%s' before its stored steps %s. A renamed step repeats its work."
-            log.warning(message, self._lease.context.id, name, skipped)
+            log.warning(message, self._lease.id, name, skipped)
         return True
 
     @contextlib.contextmanager
@@ -216,7 +214,7 @@ class StepRunner:
                 f"of {record.data} bytes does not fit: all steps share {MAX_STATE_BYTES:,} bytes. Store the data "
                 "elsewhere, and return a reference to it"
             )
-        fix = f"Then run `schedctl job requeue {self._lease.context.id} --start-over`, which repeats all steps."
+        fix = f"Then run `schedctl job requeue {self._lease.id} --start-over`, which repeats all steps."
         self._guard.fail(f"Step '{name}' has run, but its value {problem}. {fix} {error or ''}".rstrip())
 
     async def _save_empty_state(self) -> None:
@@ -265,7 +263,7 @@ class StepRunner:
 
     async def _discard_wait(self, step: _RunningStep) -> None:
         """An outcome never changes, so every retry of the failed step would fail in the same way."""
-        if (outcome := step.outcome) is None or self._lease.context.cancelled:
+        if (outcome := step.outcome) is None or self._lease.cancelled:
             return
         if outcome.timed_out or any(each.status != "SUCCEEDED" for each in outcome.targets):
             record = StepRecord("started", self._record_of(step).data)

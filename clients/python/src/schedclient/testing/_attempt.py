@@ -61,7 +61,7 @@ class Attempt:
 
     def error_of(self, ack: Json) -> BaseException:
         """Returns the exception that stands for the ack of an unsuccessful attempt."""
-        error = self._lease.context._guard.close(has_returned=False) or self._trap.error
+        error = self._context._guard.close(has_returned=False) or self._trap.error
         while isinstance(error, BaseExceptionGroup) and ack.keys() & {"snooze", "rate_limited"}:
             error = error.exceptions[0]
         if error is None or ("fail" in ack and not isinstance(error, Fail | ChildFailed)):
@@ -72,7 +72,10 @@ class Attempt:
 
     def _execution(self, loop: asyncio.AbstractEventLoop) -> Execution:
         # Unlike a worker, it does not renew Django's connections, because that would end the test's transaction.
-        return Execution(self._handler, [lambda _: self._trap, *self._lease.core.run_middleware], self._lease, loop)
+        middleware = [lambda _: self._trap, *self._lease.core.run_middleware]
+        execution = Execution(self._handler, middleware, self._lease, loop)
+        self._context = execution.context
+        return execution
 
 
 class _ErrorTrap:

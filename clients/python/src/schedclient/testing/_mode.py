@@ -12,6 +12,7 @@ from typing import Any, Self, TypedDict, TypeVar, Unpack, overload
 from zoneinfo import ZoneInfo
 
 from .._codec import encode_request, typed_result
+from .._core import core_of
 from .._definitions import Definition
 from .._handles import AsyncJobHandle, JobHandle
 from .._options import PreparedJob, check_names
@@ -179,8 +180,8 @@ class SchedTest:
         if isinstance(job, SubmittedJob):
             return job
         if isinstance(job, PreparedJob):
-            check_limits(spec := json.loads(encode_request(job._core.spec_of(job))))
-            return SubmittedJob(job._core, spec)
+            check_limits(spec := json.loads(encode_request(core_of(job).spec_of(job))))
+            return SubmittedJob(core_of(job), spec)
         if not isinstance(job, JobHandle | AsyncJobHandle):
             raise TypeError(f"run() takes the result of prepare(), submit() or assert_submitted(), not {job!r}.")
         if job.id not in self._recorder.jobs:

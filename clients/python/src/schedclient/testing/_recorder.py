@@ -7,7 +7,7 @@ from collections.abc import Callable
 from urllib.parse import parse_qsl, unquote
 
 from .._codec import encode_request
-from .._core import Core
+from .._core import Core, core_of
 from .._errors import FAILED_PRECONDITION, SchedError
 from .._models import Json
 from .._transport import Transport
@@ -36,7 +36,9 @@ class Recorder:
         request = json.loads(body if isinstance(body, bytes) else encode_request(body))
         route, _, query = path.partition("?")
         try:
-            return self._route(transport.core, method, route, dict(parse_qsl(query)) if method == "GET" else request)
+            return self._route(
+                core_of(transport), method, route, dict(parse_qsl(query)) if method == "GET" else request
+            )
         except SchedTestError as error:
             self.unanswered.append(error)
             raise
