@@ -160,6 +160,9 @@ public readonly record struct RunView(
     /// <summary>Whether the run's handler waits for other jobs. <see cref="DueMs"/> is then the timeout.</summary>
     public bool IsSuspended { get; init; }
 
+    /// <summary>Whether the run has no timer. <see cref="DueMs"/> is then its first due time.</summary>
+    public bool IsParked { get; init; }
+
     /// <summary>
     /// Whether the run waits for its children or for room. Unless it waits to retry, <see cref="DueMs"/> is then only
     /// its <see cref="FirstDueMs"/>.

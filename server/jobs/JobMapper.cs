@@ -41,7 +41,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         var message = ToMessage(job, queue);
         message.State = (JobState)run.State;
         message.Cancelling = run.IsCancelling;
-        var hasDueTime = run.FamilyWait is FamilyWait.None or FamilyWait.Retry;
+        var hasDueTime = run.FamilyWait is FamilyWait.None or FamilyWait.Retry && !(run.IsSuspended && run.IsParked);
         message.Suspended = run.IsSuspended || !hasDueTime;
         message.Attempts = run.Attempts;
         message.DueAt = hasDueTime ? Times.ToTimestamp(EpochUnixMs, run.DueMs) : null;

@@ -155,7 +155,7 @@ internal static class CommandBounds
             SaveStep { Step: "" } begin => begin is { Status: StepStatus.None, Value.IsEmpty: true, Suspension: null },
             SaveStep { Value.Length: <= Limits.MaxValueBytes } step => step
                 is { Status: StepStatus.Started, Suspension: null }
-                or { Status: StepStatus.Waiting, Suspension.Targets.Length: > 0 }
+                or { Status: StepStatus.Waiting, Suspension: null or { Targets.Length: > 0 } }
                 or { Status: StepStatus.Finished, Suspension: null or { Targets: [] } }
                 or { Status: StepStatus.AwaitsSignal, Value.IsEmpty: true, Suspension.Targets: [] },
             _ => false,

@@ -200,7 +200,7 @@ internal sealed partial class SaveHandler(
             case SaveStep { Status: not StepStatus.None } step:
                 savedStates.PutStep(row, step);
                 isProgress = step.Status is StepStatus.Finished or StepStatus.AwaitsSignal
-                    || (step is { Status: StepStatus.Started, Value.IsEmpty: false }
+                    || (step is { Suspension: null, Value.IsEmpty: false }
                         && journal.LastStep != old.Journal?.LastStep);
                 break;
             default:

@@ -50,8 +50,8 @@ public sealed record SaveState(LeaseRef Lease, long Number, ReadOnlyMemory<byte>
 /// </summary>
 /// <param name="Step">The step's name. If it is empty, the command only records that the run has begun.</param>
 /// <param name="Status">
-/// A waiting step needs a suspension with targets, and a wait for a signal needs one without. A finished step may have
-/// one without targets, which is a sleep.
+/// A waiting step has a suspension with targets, or none if it only saves its cursor. A wait for a signal needs one
+/// without targets. A finished step may have one without targets, which is a sleep.
 /// </param>
 /// <param name="Value">Opaque to the engine; at most <see cref="Limits.MaxValueBytes"/>.</param>
 public sealed record SaveStep(LeaseRef Lease, long Number, string Step, StepStatus Status, ReadOnlyMemory<byte> Value)

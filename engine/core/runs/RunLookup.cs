@@ -254,6 +254,7 @@ internal sealed partial class RunLookup(
             MayHaveRunTwice = row.MayHaveRunTwice,
             LostWorkerCount = row.LostWorkerCount,
             IsSuspended = row.State == RunState.Scheduled && waits.FindSuspension(row.Seq) is { HasEnded: false },
+            IsParked = isParked,
             FamilyWait = GetFamilyWait(in row),
             BlockedByRunSeq = isParked && runs.KeyTakeovers.TryFindByNewerRun(row.Seq, out var takeover)
                 && takeover.NewerMustWait

@@ -43,13 +43,11 @@ internal static class ResumeRequests
         | (request is { Step: null, SuspensionCase: SaveStepRequest.SuspensionOneofCase.None }
             or { Step.State: StepState.StepStarted, SuspensionCase: SaveStepRequest.SuspensionOneofCase.None }
             or { Step.State: StepState.StepFinished, Wait: null, Signal: null }
-            or { Step.State: StepState.StepWaiting, Wait: not null }
-            or { Step.State: StepState.StepWaiting, Signal: not null }
+            or { Step.State: StepState.StepWaiting, Sleep: null }
             ? null
             : ApiErrors.InvalidField(
                 "step.state",
-                "use STEP_WAITING with 'wait' or 'signal', STEP_FINISHED with 'sleep', and otherwise STEP_STARTED or "
-                    + "STEP_FINISHED."));
+                "use STEP_WAITING with 'wait' or 'signal', STEP_FINISHED with 'sleep', and otherwise any state."));
 
     public static ApiError? ValidateSignal(SignalJobRequest request) => FieldValidator.ValidateId("id", request.Id)
         | ValidateName("name", request.Name)

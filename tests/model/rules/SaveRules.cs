@@ -71,7 +71,7 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
         }
 
         return step.Status is StepStatus.Finished or StepStatus.AwaitsSignal
-            || (step is { Status: StepStatus.Started, Value.IsEmpty: false }
+            || (step is { Suspension: null, Value.IsEmpty: false }
                 && replaced?.Value.Span.SequenceEqual(step.Value.Span) != true);
     }
 
