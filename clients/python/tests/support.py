@@ -207,4 +207,10 @@ class Proxy:
 
 
 def saves(proxy: Proxy) -> list[dict[str, Any]]:
-    return [each.body for each in proxy.requests if each.path.endswith("/state")]
+    return [each.body for each in proxy.requests if each.path.endswith("/steps") and each.body]
+
+
+def saved_steps(proxy: Proxy) -> list[str]:
+    """Returns each saved step as its name, its state and its value."""
+    steps = (each["step"] for each in saves(proxy) if "step" in each)
+    return [f"{step['name']} {step['state'].removeprefix('STEP_').lower()} {step['value']}".rstrip() for step in steps]

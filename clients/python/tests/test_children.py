@@ -178,7 +178,7 @@ async def test_the_next_attempt_continues_with_a_rejected_child(sched: AsyncSche
 
 
 @pytest.mark.parametrize(
-    "mentioned", ["INVALID_FIELD", "'id'", "DEPENDENCY_CYCLE", "10,000", "4 KiB", "'g' had raised"]
+    "mentioned", ["INVALID_FIELD", "'id'", "DEPENDENCY_CYCLE", "10,000", "256 KiB", "'g' had raised"]
 )
 async def test_a_mistake_with_children_fails_the_job_permanently_even_if_it_is_caught(
     sched: AsyncSched, name: str, mentioned: str
@@ -192,7 +192,7 @@ async def test_a_mistake_with_children_fails_the_job_permanently_even_if_it_is_c
             "'id'": [child.prepare(1), child.using(id="own").prepare(1)],
             "DEPENDENCY_CYCLE": [child.using(after=[name]).prepare(1)],
             "10,000": [child.prepare(1)] * 10_001,
-            "4 KiB": [child.prepare(5_000)],
+            "256 KiB": [child.prepare(300_000)],
             "'g' had raised": [child.using(unique_key=name).prepare(1)],
         }
         with suppress(Fail, SchedError):
@@ -346,3 +346,32 @@ async def test_an_exception_during_the_handling_of_a_failure_is_retried(proxy: P
     job = await run_job(sched, name, handler)
 
     assert (job.state, job.attempts) == (JobState.DEAD, 2)
+
+
+async def test_a_requeue_does_not_reopen_a_group_once_a_step_has_begun_to_compensate(
+    sched: AsyncSched, name: str
+) -> None:
+    ran: list[str] = []
+
+    @sched.job(queue=name)
+    def ship() -> None:
+        ran.append("ship")
+        raise Fail("no")
+
+    def refund() -> None:
+        ran.append("refund")
+        raise Fail("The refund's response was lost.")
+
+    def handler(job: JobContext) -> None:
+        job.step("charge", int)
+        try:
+            job.run_children("ship", [ship.prepare()])
+        except ChildFailed:
+            job.step("refund", refund)
+
+    await run_job(sched, name, handler)
+    await sched.requeue(name)
+    async with sched.worker():
+        await sched.wait(name)
+
+    assert ran == ["ship", "refund", "refund"]

@@ -24,7 +24,7 @@ from schedclient import (
     current_job,
 )
 
-from .support import FAST_RETRY, Fault, Proxy, Request, run_job, saves, waits_for_a_build
+from .support import FAST_RETRY, Fault, Proxy, Request, run_job, saved_steps, saves, waits_for_a_build
 
 
 @dataclass
@@ -54,7 +54,7 @@ async def test_a_finished_step_returns_its_typed_value_without_running(proxy: Pr
 
     assert (job.state, ran) == (JobState.SUCCEEDED, ["none"])
     assert received == 2 * [[upload(), upload("p"), [upload("e")], ["é", 0], None]]
-    assert saves(proxy)[-1]["state"].endswith('["plain","done",["é",0]],["none","done"]]}')
+    assert saved_steps(proxy)[-2:] == ['plain finished ["é",0]', "none finished"]
 
 
 async def test_a_coroutine_runs_steps_with_and_without_awaitables(sched: AsyncSched, name: str) -> None:
@@ -89,12 +89,12 @@ async def test_each_attempt_receives_the_last_cursor_and_progress_renews_the_att
             assert job.cursor == cursors[len(received) - 1]
             raise RuntimeError
 
-    proxy.once("lose response", lambda request: request.path.endswith("/state"))
+    proxy.once("lose response", lambda request: request.path.endswith("/steps"))
     job = await run_job(AsyncSched(proxy.url), name, lambda job: job.step("load", load))
 
     assert (job.state, received) == (JobState.SUCCEEDED, [None, *cursors])
     assert [each["number"] for each in saves(proxy)][:5] == [1, 1, 2, 3, 1]
-    assert [each["without_progress"] for each in saves(proxy)][:3] == [True, True, False]
+    assert ["step" in each for each in saves(proxy)][:5] == [False, False, True, True, True]
 
 
 async def test_a_redelivered_lease_continues_its_save_numbers(sched: AsyncSched, proxy: Proxy, name: str) -> None:
@@ -105,7 +105,7 @@ async def test_a_redelivered_lease_continues_its_save_numbers(sched: AsyncSched,
         job = current_job()
         first = await job.aio.step("a", lambda: 0)
         await job.aio.step("b", lambda: 2)
-        return [first, (await sched.get(job.id)).saved_state]
+        return [first, [each.name for each in (await sched.get(job.id)).steps]]
 
     def lose_poll(request: Request) -> Fault | None:
         if not request.path.endswith(":poll"):
@@ -118,10 +118,10 @@ async def test_a_redelivered_lease_continues_its_save_numbers(sched: AsyncSched,
     async with proxied.worker():
         poll = await polls.get()
         [leased] = (await sched.call("POST", poll.path, poll.body))["jobs"]
-        save = {"number": 5, "state": '{"steps":[["a","done",1]]}'}
-        await sched.call("POST", f"/v1/leases/{leased['lease']}/state", save)
+        save = {"number": 5, "step": {"name": "a", "state": "STEP_FINISHED", "value": "1"}}
+        await sched.call("POST", f"/v1/leases/{leased['lease']}/steps", save)
         proxy.fault = lambda _: None
-        assert await handle.result() == [1, {"steps": [["a", "done", 1], ["b", "done", 2]]}]
+        assert await handle.result() == [1, ["a", "b"]]
 
 
 async def test_a_step_that_raises_can_be_tried_again_under_its_name(sched: AsyncSched, name: str) -> None:
@@ -135,7 +135,7 @@ async def test_a_step_that_raises_can_be_tried_again_under_its_name(sched: Async
     assert (job.state, job.attempts) == (JobState.SUCCEEDED, 1)
 
 
-async def test_unknown_steps_are_kept_unchanged_and_a_new_step_before_them_warns(
+async def test_a_job_of_rc2_continues_and_a_new_step_before_its_stored_steps_warns(
     proxy: Proxy, name: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     unknown = '["gone","done",{"n":[0.10000000000000000000001,1.10,12345678901234567890],"s":"]\\",:"}]'
@@ -148,7 +148,7 @@ async def test_unknown_steps_are_kept_unchanged_and_a_new_step_before_them_warns
     await run_job(AsyncSched(proxy.url), name, handler, state=f'{{"steps":[{unknown},["b","started",0]]}}')
 
     assert ran == [None, None, 0]
-    assert saves(proxy)[-1]["state"] == f'{{"steps":[{unknown},["b","done"],["inserted","done"],["also","done"]]}}'
+    assert saved_steps(proxy) == ["inserted finished", "also finished", "b finished"]
     warnings = [each.args for each in caplog.records if isinstance(each.args, tuple) and name in each.args]
     assert warnings == [(name, "inserted", ["gone", "b"])]
 
@@ -166,7 +166,7 @@ async def test_a_job_of_rc1_keeps_its_finished_steps_and_its_cursor(
     await run_job(AsyncSched(proxy.url), name, handler, state=f'{{"done":["a"],"step":"b","cursor":{saved}}}')
 
     assert ran == [cursor]
-    assert saves(proxy)[-1]["state"] == '{"steps":[["a","done"],["b","done"]]}'
+    assert saved_steps(proxy) == ["b finished"]
 
 
 @pytest.mark.parametrize("state", ['{"done":[5],"step":"a"}', '{"steps":[5]}', "text", '{"steps":[["a","done",5]]}'])
@@ -205,7 +205,9 @@ MISTAKES: list[tuple[str, Callable[[JobContext], object]]] = [
     ("cursor", lambda job: job.cursor),
     ("save_cursor()", after_its_step),
     ("wait_for()", lambda job: job.wait_for(["x"])),
-    ("4,096", lambda job: job.step("a", lambda: job.save_cursor("x" * 5_000))),
+    ("262,144", lambda job: job.step("a", lambda: job.save_cursor("x" * 300_000))),
+    ("not inside a step", lambda job: job.step("a", lambda: job.sleep("nap", "1s"))),
+    ("not inside a step", lambda job: job.step("a", lambda: job.wait_for_signal("go"))),
     ("'nan'", lambda job: job.step("nan", lambda: job.save_cursor(float("nan")))),
     ("'called'", lambda job: job.step("called", 5)),  # type: ignore[arg-type]
     ("job.aio.step", lambda job: job.step("a", lambda: asyncio.sleep(0))),
@@ -278,7 +280,7 @@ async def test_a_call_that_is_not_awaited_in_turn_fails_the_job_permanently(
 @pytest.mark.parametrize(
     ("value", "annotation", "size"),
     [
-        ("é" * 2_500, None, [5_002]),
+        ("é" * 131_072, None, ["262,146"]),
         (upload(), None, []),
         ([float("nan")], None, []),
         (float("nan"), float | None, []),
@@ -288,36 +290,59 @@ async def test_a_call_that_is_not_awaited_in_turn_fails_the_job_permanently(
     ],
     ids=["large", "untyped", "nan", "typed nan", "key", "function", "mistyped"],
 )
-async def test_a_lost_value_fails_the_job_until_it_starts_over(
-    sched: AsyncSched, name: str, value: object, annotation: object, size: list[int]
+async def test_a_value_that_cannot_be_stored_fails_the_job_and_a_requeue_repeats_only_its_step(
+    sched: AsyncSched, name: str, value: object, annotation: object, size: list[str]
 ) -> None:
-    ran: list[int] = []
+    ran: list[str] = []
 
     def produce() -> Any:
+        ran.append("a")
+        return value
+
+    def handler(job: JobContext) -> None:
+        job.step("before", lambda: ran.append("before"))
+        job.step("a", lambda: ran.append("fixed")) if "a" in ran else job.step("a", produce, annotation)
+
+    job = await run_job(sched, name, handler)
+    assert (job.state, job.attempts, job.steps) == (JobState.DEAD, 1, (StepInfo("before", "FINISHED"),))
+    assert all(each in job.error for each in ["'a'", f"requeue {name}`", *size])
+
+    await sched.requeue(name)
+    async with sched.worker():
+        assert ((await sched.wait(name)).state, ran) == (JobState.SUCCEEDED, ["before", "a", "fixed"])
+
+
+async def test_values_of_256_kib_pass_nginx_and_are_read_in_pages_until_they_fill_4_mib(nginx: str, name: str) -> None:
+    value, ran = '"' * ((256 << 10) // 2 - 1), list[int]()
+
+    def produce() -> str:
         ran.append(1)
         return value
 
-    job = await run_job(sched, name, lambda job: job.step("a", produce, annotation))
-    assert (job.state, job.attempts, job.saved_state) == (JobState.DEAD, 1, {"steps": [["a", "lost", *size]]})
-    assert job.steps == (StepInfo("a", "VALUE_LOST"),)
-    assert all(f"{each}" in job.error for each in ["'a'", "--start-over", *size])
-
-    async with sched.worker():
-        for start_over, runs in [(False, 1), (True, 2)]:
-            await sched.call("POST", "/v1/jobs:requeue", {"ids": [name], "start_over": start_over})
-            assert ((await sched.wait(name)).state, len(ran)) == (JobState.DEAD, runs)
-
-
-async def test_a_step_does_not_run_if_its_loss_could_not_be_recorded(sched: AsyncSched, name: str) -> None:
-    ran: list[int] = []
-
     def handler(job: JobContext) -> None:
-        job.step("a", lambda: "x" * (4_096 - len('{"steps":[["a","done",""]]}')))
-        job.step("b", lambda: ran.append(1))
+        assert [job.step(f"s{i}", produce) for i in range(15)] == [value] * 15
+        if len(ran) == 15 and job.attempt == 1:
+            raise RuntimeError
+        job.step("last", produce)
+        job.step("beyond", produce)
 
-    job = await run_job(sched, name, handler)
+    job = await run_job(AsyncSched(nginx), name, handler)
 
-    assert (job.state, job.attempts, job.steps, ran) == (JobState.DEAD, 1, (StepInfo("a", "FINISHED"),), [])
+    assert (job.state, len(ran) - len(job.steps), len(job.steps) in (15, 16)) == (JobState.DEAD, 1, True)
+    assert "STEPS_TOO_LARGE" in job.error
+
+
+async def test_a_worker_asks_before_each_step_and_after_each_cursor_while_space_is_short(
+    proxy: Proxy, name: str
+) -> None:
+    def handler(job: JobContext) -> None:
+        job.step("a", lambda: job.save_cursor(1))
+        job.step("b", int)
+
+    proxy.fault = lambda request: {"short_of_space": True} if request.path.endswith("/steps") else None
+    await run_job(AsyncSched(proxy.url), name, handler)
+
+    assert ["step" in each for each in saves(proxy)] == [False, True, False, True, False, True]
 
 
 async def test_a_job_with_one_attempt_fails_before_its_first_step(sched: AsyncSched, name: str) -> None:
@@ -342,10 +367,10 @@ async def test_a_rejected_save_fails_the_attempt_even_if_it_is_caught(proxy: Pro
         except Suspended as error:
             events.append(getattr(error.__cause__, "reason", ""))
 
-    proxy.once(SchedError("No.", "FEATURE_NOT_ENABLED", code=9), lambda request: request.path.endswith("/state"))
+    proxy.once(SchedError("No.", "PERMISSION_DENIED", code=7), lambda request: request.path.endswith("/steps"))
     job = await run_job(AsyncSched(proxy.url), name, handler)
 
-    assert (job.state, events) == (JobState.SUCCEEDED, ["FEATURE_NOT_ENABLED", "attempt 2"])
+    assert (job.state, events) == (JobState.SUCCEEDED, ["PERMISSION_DENIED", "attempt 2"])
 
 
 async def test_a_job_that_waits_for_capacity_runs_no_step_and_sends_no_ack(proxy: Proxy, name: str) -> None:
@@ -358,7 +383,7 @@ async def test_a_job_that_waits_for_capacity_runs_no_step_and_sends_no_ack(proxy
             events.append(job.stop_reason)
 
     # The cluster has not ended the lease, so the next poll delivers it again.
-    proxy.once({"waits_for_capacity": True}, lambda request: request.path.endswith("/state"))
+    proxy.once({"suspended": True}, lambda request: request.path.endswith("/steps"))
     job = await run_job(AsyncSched(proxy.url), name, handler)
 
     assert (job.state, job.attempts, events) == (JobState.SUCCEEDED, 1, [StopReason.SUSPENDED, "ran"])
@@ -384,12 +409,12 @@ async def test_a_step_that_returns_after_a_stop_is_not_finished(
     job = await run_job(sched, name, handler)
 
     assert (job.state, stopped) == (JobState.CANCELLED, [reason])
-    assert saves(proxy)[-1]["state"] == '{"steps":[["a","started",1]]}'
+    assert saved_steps(proxy) == ["a started 1"]
 
 
 @pytest.mark.parametrize(
     ("point", "steps"),
-    [("step", None), ("children", None), ("cursor", [["a", "started", 5]]), ("value", [["a", "done", 7]])],
+    [("step", []), ("children", []), ("cursor", ["STEP_STARTED 5"]), ("value", ["STEP_FINISHED 7"])],
 )
 async def test_a_stopping_worker_releases_a_job_at_its_next_step_save_or_call(
     sched: AsyncSched, name: str, point: str, steps: object
@@ -418,7 +443,8 @@ async def test_a_stopping_worker_releases_a_job_at_its_next_step_save_or_call(
         await worker.wait()
 
     job = await handle.get()
-    assert (job.state, job.attempts, job.saved_state) == (JobState.READY, 0, steps and {"steps": steps})
+    saved = [f"{each['state']} {each['value']}" for each in job.raw.get("steps", ())]
+    assert (job.state, job.attempts, saved) == (JobState.READY, 0, steps)
     assert job.step == ("a" if steps else "")
 
 

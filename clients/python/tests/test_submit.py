@@ -56,7 +56,7 @@ async def test_concurrent_threads_share_requests(proxy: Proxy, name: str) -> Non
 
 async def test_a_rejected_job_does_not_fail_the_jobs_that_share_its_request(sched: AsyncSched, name: str) -> None:
     options: list[dict[str, Any]] = [{}] * 20
-    options[7], options[11], options[15] = {"due": "soon"}, {"priority": 9}, {"payload": "x" * 70_000}
+    options[7], options[11], options[15] = {"due": "soon"}, {"priority": 9}, {"payload": "x" * 300_000}
 
     results = await asyncio.gather(*(sched.submit("t", queue=name, **each) for each in options), return_exceptions=True)
 

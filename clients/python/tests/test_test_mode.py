@@ -251,12 +251,12 @@ def test_run_raises_the_exception_of_the_handler(test: SchedTest, error: Excepti
 def test_a_payload_or_result_that_does_not_fit_fails_the_test(test: SchedTest) -> None:
     with pytest.raises(UnreadablePayload):
         test.run(sched.prepare("square", {"numbr": 3}))
-    for result in ({1, 2}, "x" * 4_095):
+    for result in ({1, 2}, "x" * 262_143):
         with pytest.raises(ResultError):
             run(test, lambda _, result=result: result)  # type: ignore[misc]
     with pytest.raises(Fail):
-        run(test, lambda job: job.step("large", lambda: "x" * 4_096))
-    assert len(run(test, lambda _: "x" * 4_094)) == 4_094
+        run(test, lambda job: job.step("large", lambda: "x" * 262_144))
+    assert len(run(test, lambda _: "x" * 262_142)) == 262_142
 
 
 def test_the_handler_starts_again_after_each_step_and_cursor(test: SchedTest) -> None:
@@ -336,6 +336,40 @@ def test_children_that_change_after_a_resume_stop_their_parent(test: SchedTest) 
         run(test, lambda job: job.run_children("squares", [square.prepare(next(numbers))]))
 
 
+@sched.job
+def review(timeout: str | None = "3d") -> object:
+    job = current_job()
+    job.sleep("cool-off", "1h")
+    return job.wait_for_signal("approval", timeout=timeout)
+
+
+def test_a_signal_is_sent_early_or_by_the_test_or_times_out(test: SchedTest) -> None:
+    early, waiting, expired = review.submit(), review.submit(), review.submit()
+    early.signal("approval", {"by": "anna"})
+    sched.signal("elsewhere", "approval")
+
+    assert test.run(early) == {"by": "anna"}
+    assert test.run(review.prepare(), signals={"approval": False}) is False
+    assert test.run(expired, signals={"approval": PENDING}) is None
+    with pytest.raises(SchedTestError, match="'approval'"):
+        test.run(waiting, signals={"aproval": 1})
+    waiting.signal("approval", "42")
+    with pytest.raises(SchedError, match="signalled"):
+        waiting.signal("approval", 42)
+    assert test.run(waiting) == "42"
+    with pytest.raises(SchedError, match="finished"):
+        expired.signal("approval")
+    with pytest.raises(SchedTestError, match="without a timeout"):
+        test.run(review.prepare(None), signals={"approval": PENDING})
+    assert (test.signals("elsewhere"), test.signals(expired)) == ({"approval": True}, {})
+
+
+@pytest.mark.parametrize(("count", "size", "mentioned"), [(1_001, 0, "1,000"), (17, 250_000, "STEPS_TOO_LARGE")])
+def test_the_limits_of_steps_fail_the_job(test: SchedTest, count: int, size: int, mentioned: str) -> None:
+    with pytest.raises(Fail, match=mentioned):
+        run(test, lambda job: [job.step(f"s{i}", lambda: "x" * size) for i in range(count)], resume=False)
+
+
 def test_a_wait_gets_real_or_given_outcomes(test: SchedTest) -> None:
     target, batch = square.submit(3), sched.open_batch("batch")
     batch.submit(square.using(id="a").prepare(-1))
@@ -403,8 +437,8 @@ async def test_a_call_that_needs_a_scheduler_fails_at_once(test: SchedTest) -> N
 def test_submissions_are_rejected_as_by_a_real_node(url: str, name: str) -> None:
     client = Sched(url)
     jobs = [
-        client.prepare("t", b"x" * 65_536, id=name, queue=name),
-        client.prepare("t", b"x" * 65_536, id=name, queue=name),
+        client.prepare("t", b"x" * 262_144, id=name, queue=name),
+        client.prepare("t", b"x" * 262_144, id=name, queue=name),
         client.prepare("t", "other", id=name, queue=name),
         client.prepare("t", "я" * 32_768),
         client.prepare("t", on_success=client.prepare("t", b"x" * 65_537)),

@@ -75,7 +75,7 @@ def test_a_redacted_result_is_an_error() -> None:
 async def test_a_job_succeeds_once_even_if_its_result_cannot_be_stored(sched: AsyncSched, name: str) -> None:
     cycle: list[Any] = []
     cycle.append(cycle)
-    results = [Decimal("12.50"), {1, 2}, cycle, float("nan"), "x" * 5_000, "x" * 10_000_000]
+    results = [Decimal("12.50"), {1, 2}, cycle, float("nan"), "x" * 300_000, "x" * 10_000_000]
 
     @sched.job(queue=name)
     def odd(number: int) -> Any:

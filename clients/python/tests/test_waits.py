@@ -19,7 +19,7 @@ from schedclient import (
     current_job,
 )
 
-from .support import Proxy, eventually, run_job, saves
+from .support import Proxy, eventually, run_job, saved_steps, saves
 
 
 async def cancelled_jobs(sched: AsyncSched, count: int) -> list[str]:
@@ -52,8 +52,8 @@ async def test_a_suspended_job_frees_its_slot_and_sends_no_ack(proxy: Proxy, nam
     async with sched.worker(slots=1):
         assert await (await waiter.submit()).result() == [7, "FAILED", "no", 1]
 
-    [suspension] = [each for each in proxy.requests if "wait" in each.body and each.path.endswith("/state")]
-    assert all("heartbeat" in each.body for each in proxy.requests if f"{each.path}/state" == suspension.path)
+    [suspension] = [each for each in proxy.requests if "wait" in each.body and each.path.endswith("/steps")]
+    assert all("heartbeat" in each.body for each in proxy.requests if f"{each.path}/steps" == suspension.path)
 
 
 async def test_a_coroutine_that_swallows_its_suspension_is_asked_to_stop(sched: AsyncSched, name: str) -> None:
@@ -136,8 +136,7 @@ async def test_a_save_keeps_the_wait_until_its_outcome_was_returned_in_the_reque
 
     await run_job(sched, name, lambda job: job.step("a", wait))
 
-    records = ['"started",1', '"waiting",1', '"waiting",1', '"started",2', '"done"']
-    assert [each["state"] for each in saves(proxy)[1:]] == [f'{{"steps":[["a",{each}]]}}' for each in records]
+    assert saved_steps(proxy) == ["a started 1", "a waiting 1", "a waiting 1", "a started 2", "a finished"]
 
 
 @pytest.mark.parametrize("is_async", [False, True])
@@ -161,7 +160,6 @@ async def test_a_failed_step_waits_again_only_if_a_target_did_not_succeed(
 
     assert (job.state, job.attempts) == (JobState.DEAD, 2)
     assert sum("wait" in each for each in saves(proxy)) == suspensions
-    assert all(each["without_progress"] for each in saves(proxy) if "wait" not in each)
 
 
 async def test_a_waiting_step_waits_again_after_an_inserted_step_has_waited(sched: AsyncSched, name: str) -> None:

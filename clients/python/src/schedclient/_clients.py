@@ -272,6 +272,18 @@ class Sched(_Client, ScheduleMethods):
         """Cancels a job. A running handler is asked to stop and may still succeed, unless ``force`` is set."""
         return self._handle(id).cancel(**options)
 
+    def signal(self, id: JobRef, name: str, value: object = True) -> None:
+        """Sends a signal to a job, which keeps it until its handler calls ``wait_for_signal``.
+
+        The value is JSON of up to 256 KiB, a dataclass or a model. The first signal with a name wins, and a repeat with
+        the same value succeeds again.
+
+        Raises:
+            SchedError: With the reason ``SIGNAL_TOO_LATE`` if another value came first, the wait has timed out, or the
+                job has finished. ``metadata["cause"]`` says which.
+        """
+        self._handle(id).signal(name, value)
+
     def requeue(self, id: JobRef, **options: Unpack[RequeueOptions]) -> JobState:
         """Runs a dead job again, with a new set of attempts. It is not retried after a lost response."""
         return self._handle(id).requeue(**options)
@@ -378,6 +390,10 @@ class AsyncSched(_Client, AsyncScheduleMethods):
     async def cancel(self, id: JobRef, **options: Unpack[CancelOptions]) -> JobState:
         """Cancels a job. A running handler is asked to stop and may still succeed, unless ``force`` is set."""
         return await self._handle(id).cancel(**options)
+
+    async def signal(self, id: JobRef, name: str, value: object = True) -> None:
+        """See ``Sched.signal``."""
+        await self._handle(id).signal(name, value)
 
     async def requeue(self, id: JobRef, **options: Unpack[RequeueOptions]) -> JobState:
         """Runs a dead job again, with a new set of attempts. It is not retried after a lost response."""

@@ -10,7 +10,6 @@ import functools
 import inspect
 import json
 import math
-import re
 import types
 import typing
 from collections.abc import Callable, Iterable, Mapping
@@ -34,9 +33,6 @@ UNSTORED_RESULT = "The handler's result could not be stored: "
 
 # Pydantic writes this in place of a secret.
 _SECRET_MASK = "**********"
-
-# A string, or a character that gives JSON its structure.
-_JSON_TOKEN = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"|[][{},:]')
 
 
 def _reject(value: object) -> typing.NoReturn:
@@ -84,27 +80,6 @@ def _check_keys(value: object) -> None:
     if isinstance(value, list | tuple):
         for item in value:
             _check_keys(item)
-
-
-def split_json(text: str) -> list[str]:
-    """Returns the unchanged text of each item of a valid JSON array, or of each name and value of an object."""
-    parts, depth, start = [], 0, 0
-    for token in _JSON_TOKEN.finditer(text):
-        if token[0] in "[{":
-            depth += 1
-            start = token.end() if depth == 1 else start
-        elif token[0] in ",:]}":
-            if depth == 1:
-                parts.append(text[start : token.start()].strip())
-                start = token.end()
-            depth -= token[0] in "]}"
-    return list(filter(None, parts))
-
-
-def json_member(text: str, name: str) -> str:
-    """Returns the unchanged text of a value in a valid JSON object."""
-    parts = split_json(text)
-    return parts[2 * [json.loads(key) for key in parts[::2]].index(name) + 1]
 
 
 def encode_request(body: object) -> bytes:
@@ -160,8 +135,9 @@ def read_result(job: Mapping[str, Any]) -> Any:
         )
     if job.get("result_truncated"):
         raise ResultError(
-            f"Job '{job['id']}' succeeded, but its result exceeds the limit of 4 KiB. "
-            "Store the data elsewhere, and return a reference to it."
+            f"Job '{job['id']}' succeeded, but its result was truncated. A result can have 256 KiB, so store larger "
+            "data elsewhere, and return a reference to it. If it was only read together with too many others, read it "
+            "by the job's ID."
         )
     result = read_bytes_field(job, "result")
     if isinstance(result, str) and result.startswith(UNSTORED_RESULT):
@@ -268,6 +244,14 @@ def _has_secret(value: object) -> bool:
 
 
 UNTYPED = ValueCodec("The value")
+
+
+def encode_signal(value: object) -> str:
+    """Returns JSON text. A dataclass or a model is converted like an argument of its type."""
+    if value is None:
+        raise ValueError("A signal's value cannot be None, which means a timeout. Omit the value, or pass False.")
+    is_plain = type(value) in (dict, list, tuple, str, int, float, bool)
+    return ValueCodec("The signal's value", Any if is_plain else type(value)).dump_exactly(value) or ""
 
 
 def return_annotation(function: Callable[..., Any]) -> Any:

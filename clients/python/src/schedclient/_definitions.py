@@ -98,7 +98,7 @@ class Definition(Generic[P, R, T]):
 
 
 class JobDefinition(Definition[P, R, T]):
-    """A function that can run as a job. Its arguments are stored as a JSON object of up to 64 KiB."""
+    """A function that can run as a job. Its arguments are stored as a JSON object of up to 256 KiB."""
 
     @property
     def aio(self) -> AsyncJobDefinition[P, R, T]:

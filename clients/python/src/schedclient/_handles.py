@@ -1,12 +1,12 @@
 """Handles of submitted jobs."""
 
-from collections.abc import AsyncGenerator, AsyncIterator, Iterator
+from collections.abc import AsyncGenerator, AsyncIterator, Coroutine, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Generic, TypeVar, Unpack, cast
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack, cast
 
 from . import _io
-from ._codec import ValueCodec, typed_result
+from ._codec import ValueCodec, encode_signal, typed_result
 from ._core import Core
 from ._durations import Duration
 from ._errors import JobFailedError
@@ -74,6 +74,9 @@ class _Handle(Generic[R_co]):
     def _watch(self) -> AsyncGenerator[JobInfo, None]:
         return self._core.watch(self._path, self._parse)
 
+    def _signal(self, name: str, value: object) -> Coroutine[Any, Any, Json]:
+        return self._core.transport.call("POST", f"{self._path}:signal", {"name": name, "value": encode_signal(value)})
+
     async def _change(self, verb: str, fields: Json) -> JobState:
         response = await self._core.transport.call("POST", f"/v1/jobs:{verb}", {"ids": [self.id], **fields})
         self.state = JobState(response["results"][0]["cancelled" if verb == "cancel" else "changed"]["state"])
@@ -105,6 +108,18 @@ class JobHandle(_Handle[R_co]):
     def cancel(self, **options: Unpack[CancelOptions]) -> JobState:
         """Cancels the job. A running handler is asked to stop and may still succeed, unless ``force`` is set."""
         return _io.block_on(self._change("cancel", check_options(options, CancelOptions)))
+
+    def signal(self, name: str, value: object = True) -> None:
+        """Sends a signal to the job, which keeps it until its handler calls ``wait_for_signal``.
+
+        The value is JSON of up to 256 KiB, a dataclass or a model. The first signal with a name wins, and a repeat with
+        the same value succeeds again.
+
+        Raises:
+            SchedError: With the reason ``SIGNAL_TOO_LATE`` if another value came first, the wait has timed out, or the
+                job has finished. ``metadata["cause"]`` says which.
+        """
+        _io.block_on(self._signal(name, value))
 
     def requeue(self, **options: Unpack[RequeueOptions]) -> JobState:
         """Runs a dead job again, with a new set of attempts. It is not retried after a lost response."""
@@ -140,6 +155,10 @@ class AsyncJobHandle(_Handle[R_co]):
     async def cancel(self, **options: Unpack[CancelOptions]) -> JobState:
         """Cancels the job. A running handler is asked to stop and may still succeed, unless ``force`` is set."""
         return await _io.run(self._change("cancel", check_options(options, CancelOptions)))
+
+    async def signal(self, name: str, value: object = True) -> None:
+        """See ``JobHandle.signal``."""
+        await _io.run(self._signal(name, value))
 
     async def requeue(self, **options: Unpack[RequeueOptions]) -> JobState:
         """Runs a dead job again, with a new set of attempts. It is not retried after a lost response."""

@@ -95,7 +95,7 @@ class ChildOrigin:
 
 @dataclass(frozen=True, slots=True)
 class StepInfo:
-    """A step in a job's saved state. ``state`` is STARTED, WAITING, FINISHED or VALUE_LOST."""
+    """A step that a job has saved. ``state`` is STARTED, WAITING or FINISHED."""
 
     name: str
     state: str
@@ -159,12 +159,13 @@ class JobInfo:
     ``pauses`` has the pauses of a waiting job's key and queue. ``held_by_override`` is true if a limit in its key's
     override holds a ready job back.
 
-    ``saved_state`` and ``step`` are those of the handler's last save. ``waits_for`` has the job's dependencies, or the
-    targets of its wait. ``suspended`` is true while the handler waits for those targets, its children or capacity.
+    ``step`` is the step of the handler's last save, and ``saved_state`` the raw state of a handler without steps.
+    ``waits_for`` has the job's dependencies, or the targets of its wait. ``suspended`` is true while the handler
+    sleeps, or waits for those targets, ``waits_for_signal``, its children or capacity.
     ``awaited_by`` has the IDs of up to 100 jobs that wait for it.
 
-    ``child_of`` is set for a child. ``steps`` and ``children`` (the last 100 groups) are kept while the job can run
-    again; ``has_children`` remains true after that.
+    ``child_of`` is set for a child. ``steps``, ``signals`` (the names of those received) and ``children`` (the last 100
+    groups) are kept while the job can run again; ``has_children`` remains true after that.
     """
 
     id: str
@@ -191,6 +192,8 @@ class JobInfo:
     steps: tuple[StepInfo, ...]
     children: tuple[ChildGroup, ...]
     has_children: bool
+    waits_for_signal: str | None
+    signals: tuple[str, ...]
     raw: Mapping[str, Any] = field(repr=False)
 
     @property
@@ -217,7 +220,7 @@ class JobInfo:
             behind=job.get("behind") or None,
             pauses=parse_pauses(job),
             held_by_override=job.get("held_by_override", False),
-            saved_state=read_saved_state(job),
+            saved_state=parse_if_json(read_bytes_field(job, "saved_state")),
             step=job.get("step", ""),
             waits_for=tuple(map(WaitTarget.parse, job.get("waits_for", ()))),
             suspended=job.get("suspended", False),
@@ -226,6 +229,8 @@ class JobInfo:
             steps=tuple(map(StepInfo.parse, job.get("steps", ()))),
             children=tuple(map(ChildGroup.parse, job.get("children", ()))),
             has_children=job.get("has_children", False),
+            waits_for_signal=job.get("waits_for_signal") or None,
+            signals=tuple(each["name"] for each in job.get("signals", ())),
             raw=job,
         )
 
@@ -282,10 +287,6 @@ def parse_if_json(value: Any) -> Any:
         return value
 
 
-def read_saved_state(job: Json) -> Any:
-    return parse_if_json(read_bytes_field(job, "saved_state"))
-
-
 def parse_time(text: str | None) -> datetime | None:
     return datetime.fromisoformat(text) if text else None
 
@@ -322,6 +323,7 @@ class ChildOutcome(Generic[R_co]):
     def result(self) -> R_co:
         """Returns the child's result. A result that was too large or could not be stored fails the parent permanently.
 
-        Raises ``ChildFailed`` if the child has not succeeded, and ``ResultError`` if the result has another type.
+        Raises ``ChildFailed`` if the child has not succeeded. If the result has another type, the parent waits for
+        another build.
         """
         return self._read_result(self.index)

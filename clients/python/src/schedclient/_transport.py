@@ -31,8 +31,6 @@ from ._splitting import MAX_RESETS, may_be_size_reset
 
 T = TypeVar("T")
 
-Parser = Callable[[bytes], Json]
-
 # The timeout of one attempt. A long poll adds its wait time.
 RESPONSE_SECONDS = 15.0
 
@@ -147,7 +145,6 @@ class Transport:
         always_retry: bool = False,
         may_retry: Callable[[], bool] = lambda: True,
         prefers_leader: bool = False,
-        parse: Parser = json.loads,
     ) -> Json:
         """Sends a request. Transient failures are retried on the next node until the timeout.
 
@@ -159,7 +156,6 @@ class Transport:
             always_retry: Repeats the request after a lost response even if its route is not idempotent.
             may_retry: Is checked just before each retry.
             prefers_leader: Goes directly to a reachable leader even if its URL is not configured.
-            parse: Decodes the body of a successful response.
         """
         if stand_in := Transport.stand_in:
             return stand_in(self, method, path, body)
@@ -177,7 +173,7 @@ class Transport:
             node = (self._unlisted_leader if may_bypass else None) or self._node
             seconds = min(RESPONSE_SECONDS, deadline - time.monotonic())
             try:
-                reading = self._read(node, method, path, data, headers, parse)
+                reading = self._read(node, method, path, data, headers)
                 response, response_headers = await self._while_alive(node, reading, seconds + wait)
                 self._record_success(node, response_headers, prefers_leader)
                 return response
@@ -249,11 +245,11 @@ class Transport:
                 self._ordering_due[queue["name"]] = now + ORDERING_SECONDS
 
     async def _read(
-        self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str], parse: Parser
+        self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]
     ) -> tuple[Json, Mapping[str, str]]:
         async with await self._open(node, method, path, data, headers) as response:
             try:
-                return parse(await response.read()), response.headers
+                return json.loads(await response.read()), response.headers
             except ValueError:
                 raise _unexpected_response(node, response.status) from None
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import builtins
 import itertools
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
@@ -13,9 +14,9 @@ from .. import _io
 from .._codec import UNTYPED, escape_surrogates, typed_result
 from .._contract import MAX_PROGRESS_NOTE_CHARS
 from .._definitions import Definition
-from .._durations import Duration, to_seconds
+from .._durations import Duration, check_duration, to_seconds
 from .._errors import JobCancelledError, ResultError
-from .._models import ChildOutcome, Progress, parse_time
+from .._models import ChildOutcome, Json, Progress, parse_time
 from .._options import JobRef, PreparedJob
 from .._waits import AwaitedTarget, WaitOutcome, parse_dependencies
 from .children import MAX_CHILDREN, GroupRunner
@@ -120,8 +121,9 @@ class JobContext:
         """Runs the function and saves its value. If an earlier attempt has finished the step, returns that value.
 
         The handler runs from its start on every attempt, so put each side effect in a step. Steps run one at a time,
-        and each has its own name of up to 128 characters. Their names and values share 4 KiB. A mistake in this fails
-        the job permanently, even if the handler catches the ``Fail``. See docs/develop/resumable-jobs.md.
+        and each has its own name of up to 128 characters. A job can have 1,000 steps, with 256 KiB per value and 4 MiB
+        in total. A mistake in this fails the job permanently, even if the handler catches the ``Fail``. See
+        docs/develop/resumable-jobs.md.
 
         Args:
             type: The value's type, such as a dataclass. Default: the function's return annotation. Without either, as
@@ -132,6 +134,33 @@ class JobContext:
         """
         self._guard.admit(name)
         return cast(R, self._steps.run(name, function, type))
+
+    def sleep(self, name: str, duration: Duration) -> None:
+        """A step that suspends the job for a duration of at least 1 s, without using a slot or an attempt.
+
+        The first call fixes the end of the sleep, and raises ``Suspended``. The handler then runs again from its start,
+        and the call returns. Call it directly in the handler, not inside a step.
+        """
+        self._steps.suspend(name, self._admit_sleep(name, duration))
+
+    @overload
+    def wait_for_signal(self, name: str, *, timeout: None = None, type: builtins.type[R]) -> R: ...
+    @overload
+    def wait_for_signal(self, name: str, *, timeout: Duration | None, type: builtins.type[R]) -> R | None: ...
+    @overload
+    def wait_for_signal(self, name: str, *, timeout: Duration | None = None, type: Any = None) -> Any: ...
+    def wait_for_signal(self, name: str, *, timeout: Duration | None = None, type: Any = None) -> Any:
+        """A step that returns the value of the signal with this name, or None after the timeout.
+
+        Unless the job has received the signal, the call raises ``Suspended``, and the job waits without a slot or an
+        attempt. The handler then runs again from its start. Call it directly in the handler, not inside a step.
+
+        Args:
+            timeout: At least 1 s, from the first call. Default: none.
+            type: The value's type, such as a dataclass. If the value does not fit, the job waits for another build.
+                Default: plain JSON.
+        """
+        return self._steps.suspend(name, self._admit_signal_wait(name, timeout), type)
 
     @property
     def cursor(self) -> Any:
@@ -173,6 +202,16 @@ class JobContext:
         """Like ``run_children``, but returns each child's outcome instead of raising ``ChildFailed``."""
         return self._run_group(name, self._admit_group(name, jobs), with_outcomes=True)
 
+    def _admit_sleep(self, name: str, duration: Duration) -> Json:
+        suspension = {"sleep": check_duration("duration", duration)}
+        self._guard.admit(name)
+        return suspension
+
+    def _admit_signal_wait(self, name: str, timeout: Duration | None) -> Json:
+        suspension = {"signal": {} if timeout is None else {"timeout": check_duration("timeout", timeout)}}
+        self._guard.admit(name)
+        return suspension
+
     def _admit_group(self, name: str, jobs: Iterable[PreparedJob[Any]]) -> list[PreparedJob[Any]]:
         children = list(itertools.islice(jobs, MAX_CHILDREN + 1))
         self._guard.admit(name)
@@ -182,6 +221,11 @@ class JobContext:
         with self._guard.running():
             group = GroupRunner(self._lease, self._guard, name, jobs)
             _io.block_on(group.run())
+        return self._read_group(group, with_outcomes=with_outcomes)
+
+    def _read_group(self, group: GroupRunner, *, with_outcomes: bool) -> list[Any]:
+        if not all(each.succeeded for each in group.outcomes):
+            self._steps.saved.ask_before_next_step()
         return group.outcomes if with_outcomes else group.results()
 
 
@@ -207,6 +251,26 @@ class AsyncJobContext:
         self._job._guard.admit(name)
         return self._job._steps.run_async(name, function, type)
 
+    def sleep(self, name: str, duration: Duration) -> Coroutine[Any, Any, None]:
+        """See ``JobContext.sleep``."""
+        return self._job._steps.suspend_async(name, self._job._admit_sleep(name, duration))
+
+    @overload
+    def wait_for_signal(self, name: str, *, timeout: None = None, type: type[R]) -> Coroutine[Any, Any, R]: ...
+    @overload
+    def wait_for_signal(
+        self, name: str, *, timeout: Duration | None, type: type[R]
+    ) -> Coroutine[Any, Any, R | None]: ...
+    @overload
+    def wait_for_signal(
+        self, name: str, *, timeout: Duration | None = None, type: Any = None
+    ) -> Coroutine[Any, Any, Any]: ...
+    def wait_for_signal(
+        self, name: str, *, timeout: Duration | None = None, type: Any = None
+    ) -> Coroutine[Any, Any, Any]:
+        """See ``JobContext.wait_for_signal``."""
+        return self._job._steps.suspend_async(name, self._job._admit_signal_wait(name, timeout), type)
+
     async def save_cursor(self, cursor: object) -> None:
         """See ``JobContext.save_cursor``."""
         await _io.run(self._job._steps.save_cursor(cursor))
@@ -231,7 +295,7 @@ class AsyncJobContext:
         with self._job._guard.running():
             group = GroupRunner(self._job._lease, self._job._guard, name, jobs)
             await _io.run(group.run())
-        return group.outcomes if with_outcomes else group.results()
+        return self._job._read_group(group, with_outcomes=with_outcomes)
 
 
 RunMiddleware = Callable[[JobContext], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]

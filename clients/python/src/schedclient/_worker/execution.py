@@ -11,6 +11,7 @@ from typing import Any
 
 from .. import _tracing
 from .._codec import UNSTORED_RESULT, escape_surrogates, read_payload, to_json
+from .._contract import MAX_RESULT_BYTES
 from .._core import Handler
 from .._errors import ChildFailed, Fail, RateLimited, Snooze, UnreadablePayload
 from .._handles import AWAITED_PATHS
@@ -24,7 +25,7 @@ from .middleware import await_on_loop, run_coroutine, run_function
 from .settings import log
 from .threads import CURRENT_CALLS, ThreadCalls, ThreadPool
 
-# The cluster stores only a few KiB of a result or an error, so longer text need not be sent.
+# The cluster stores only a few KiB of an error, so longer text need not be sent.
 MAX_TEXT_CHARS = 32_000
 
 # The causes of an exception may form a cycle.
@@ -149,10 +150,18 @@ class Execution:
         if result is None:
             return {"success": None}
         try:
-            return {"success": to_json(self._handler.codec.result.dump(result))[:MAX_TEXT_CHARS]}
+            return {"success": self._limit(to_json(self._handler.codec.result.dump(result)))}
         except Exception as error:  # The work is done, so it must not be repeated.
             log.warning("The result of job %s could not be stored: %s", self._lease.id, error)
             return {"success": _shorten(f"{UNSTORED_RESULT}{error}")}
+
+    def _limit(self, result: str) -> str:
+        """Leaves an oversized result just long enough for the cluster to mark it as truncated."""
+        if len(result) <= MAX_RESULT_BYTES // 4 or len(data := result.encode()) <= MAX_RESULT_BYTES:
+            return result
+        message = "The result of job %s has %d bytes, but the limit is %d, so it cannot be read. Return a reference."
+        log.warning(message, self._lease.id, len(data), MAX_RESULT_BYTES)
+        return data[: MAX_RESULT_BYTES + 4].decode(errors="ignore")
 
     def _failure(self, error: BaseException) -> Json:
         """Never raises, because the slot would stay in use."""

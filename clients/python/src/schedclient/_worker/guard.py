@@ -85,8 +85,9 @@ class CallGuard:
                 self.fail(f"The name of a step or group is {name!r}, but must have 1 to {MAX_NAME_CHARS} characters.")
             if self._running is not None:
                 self.fail(
-                    f"'{name}' started while '{self._running}' was running. Steps and groups of children run one at a "
-                    "time: await each before the next, and do not nest them. For parallel work, use run_children()."
+                    f"'{name}' started while '{self._running}' was running. Steps, sleeps, waits for signals and "
+                    "groups of children run one at a time: await each before the next, and call it directly in the "
+                    "handler, not inside a step. For parallel work, use run_children()."
                 )
             if self._raised not in (None, name):
                 self.fail(

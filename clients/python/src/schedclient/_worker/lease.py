@@ -9,7 +9,6 @@ from collections.abc import Callable
 from dataclasses import asdict
 from enum import StrEnum
 from functools import cached_property
-from typing import NoReturn
 
 from .._codec import UNSTORED_RESULT
 from .._core import Core
@@ -175,13 +174,9 @@ class Lease:
         self._confirmed_at, self._heartbeat_failures = sent_at, 0
         self._stop_if_cancelling(response)
 
-    async def save(self, request: Json) -> None:
-        """Raises ``Suspended`` if the job has to wait for capacity."""
-        await self._change("state", self._numbered(request), lambda response: "waits_for_capacity" in response)
-
-    async def suspend(self, request: Json) -> NoReturn:
-        await self._change("state", self._numbered(request), lambda _: True)
-        raise Suspended
+    async def save_step(self, request: Json) -> Json:
+        """Raises ``Suspended`` if the job has to wait, as the request asks or for capacity."""
+        return await self._change("steps", self._numbered(request), lambda response: "suspended" in response)
 
     async def run_children(self, body: bytes) -> Json:
         """Raises ``Suspended`` if the job has to wait for its children or for capacity."""

@@ -1,7 +1,6 @@
 """Polls one queue, and supervises its jobs from lease to ack. It runs on the I/O thread."""
 
 import asyncio
-import json
 import os
 import platform
 import time
@@ -17,7 +16,6 @@ from .ack_batcher import AckBatcher
 from .host import HandlerHost
 from .lease import Lease, StopReason, may_have_expired
 from .settings import log
-from .step_state import keep_state_text
 
 
 class QueuePoller:
@@ -115,7 +113,7 @@ class QueuePoller:
             "wait": f"{settings.POLL_SECONDS}s",
             "session_ttl": f"{round(self._host.settings.session_ttl * 1_000)}ms",
             "held_leases": [*self._leases, *self._expiring_leases],
-            "capabilities": ["saved_state"],
+            "capabilities": ["saved_state", "steps"],
         }
 
         # A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
@@ -127,7 +125,6 @@ class QueuePoller:
             wait=settings.POLL_SECONDS,
             always_retry=True,
             prefers_leader=True,
-            parse=_parse_poll,
         )
 
     async def _supervise(self, lease: Lease) -> None:
@@ -163,9 +160,3 @@ class QueuePoller:
                 await lease.heartbeat()
                 await back_off(0)
         return lease.interrupted("It had not started.")
-
-
-def _parse_poll(body: bytes) -> Json:
-    response: Json = json.loads(body)
-    keep_state_text(response.get("jobs", []), body.decode())
-    return response

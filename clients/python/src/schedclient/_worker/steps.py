@@ -10,24 +10,20 @@ import inspect
 import json
 from collections.abc import Callable, Coroutine, Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property
-from typing import Any, NoReturn
+from typing import Any
 
 from .. import _io
 from .._codec import ValueCodec, return_annotation, to_exact_json
 from .._durations import Duration, check_duration
-from .._errors import JobCancelledError, SchedError
-from .._models import Json
+from .._errors import JobCancelledError, Suspended
+from .._models import Json, parse_if_json
 from .._options import JobRef, job_ids
 from .._scalars import show
 from .._waits import WaitOutcome, parse_wait_outcome
 from .guard import CallGuard
 from .lease import Lease
+from .saved_steps import FINISHED, MAX_STEPS, MAX_VALUE_BYTES, STARTED, WAITING, SavedSteps, StepRecord
 from .settings import log
-from .step_state import MAX_STATE_BYTES, StepRecord, decode_state, encode_state
-
-# No marker of a lost value is longer.
-LARGEST_MARKER = StepRecord("lost", "9" * 10)
 
 
 @dataclass
@@ -39,31 +35,22 @@ class _RunningStep:
 
 
 class StepRunner:
-    """``run`` and ``run_async`` take a step that the guard has admitted."""
+    """The methods that take a name need a step that the guard has admitted."""
 
     def __init__(self, lease: Lease, guard: CallGuard) -> None:
+        self.saved = SavedSteps(lease, guard)
         self._lease = lease
         self._guard = guard
         self._step: _RunningStep | None = None
         self._reached: set[str] = set()
-        self._has_state = False
         self._has_warned = False
-
-    @cached_property
-    def _records(self) -> dict[str, StepRecord]:
-        try:
-            records = decode_state(self._lease.job)
-        except RuntimeError as error:
-            self._guard.wait_for_another_build(str(error))
-        self._has_state = records is not None
-        return records or {}
 
     def run(self, name: str, function: Callable[[], Any], annotation: Any) -> Any:
         with self._guard.running():
             codec = self._codec_of(name, function, annotation)
+            if self.saved.needs_request_before(name):
+                _io.block_on(self.saved.prepare(name))
             if self._must_run(name):
-                if not self._has_state:
-                    _io.block_on(self._save_empty_state())
                 step = _RunningStep(name)
                 try:
                     with self._inside(step):
@@ -72,14 +59,14 @@ class StepRunner:
                     _io.block_on(self._discard_wait(step))
                     raise
                 _io.block_on(self._finish(step, value, codec))
-            return self._stored_value(name, codec)
+            return self._stored_value(name, lambda data: codec.load(json.loads(data or "null")))
 
     async def run_async(self, name: str, function: Callable[[], Any], annotation: Any) -> Any:
         with self._guard.running():
             codec = self._codec_of(name, function, annotation)
+            if self.saved.needs_request_before(name):
+                await _io.run(self.saved.prepare(name))
             if self._must_run(name):
-                if not self._has_state:
-                    await _io.run(self._save_empty_state())
                 step = _RunningStep(name)
                 try:
                     with self._inside(step):
@@ -89,11 +76,24 @@ class StepRunner:
                     await _io.run(self._discard_wait(step))
                     raise
                 await _io.run(self._finish(step, value, codec))
-            return self._stored_value(name, codec)
+            return self._stored_value(name, lambda data: codec.load(json.loads(data or "null")))
+
+    def suspend(self, name: str, suspension: Json, annotation: Any = None) -> Any:
+        """Runs a sleep or a wait for a signal, and returns the signal's value."""
+        with self._guard.running():
+            codec = self._codec_of_signal(name, annotation)
+            _io.block_on(self._suspend_unless_finished(name, suspension))
+            return self._stored_value(name, lambda data: _load_signal(data, codec))
+
+    async def suspend_async(self, name: str, suspension: Json, annotation: Any = None) -> Any:
+        with self._guard.running():
+            codec = self._codec_of_signal(name, annotation)
+            await _io.run(self._suspend_unless_finished(name, suspension))
+            return self._stored_value(name, lambda data: _load_signal(data, codec))
 
     @property
     def cursor(self) -> Any:
-        return json.loads(self._record_of(self._running_step("cursor")).data or "null")
+        return json.loads(self.saved[self._running_step("cursor").name].data or "null")
 
     def save_cursor(self, cursor: object) -> Coroutine[Any, Any, None]:
         step = self._running_step("save_cursor()")
@@ -101,14 +101,13 @@ class StepRunner:
             data = to_exact_json(cursor)
         except (TypeError, ValueError, RecursionError) as error:
             self._guard.fail(f"The cursor of step '{step.name}' cannot be stored. Save plain JSON. {error}")
-        old = self._record_of(step)
-        record = StepRecord("waiting" if old.status == "waiting" and step.outcome is None else "started", data)
-        if (size := self._size_with(step.name, record)) > MAX_STATE_BYTES:
+        if (size := len((data or "").encode())) > MAX_VALUE_BYTES:
             self._guard.fail(
-                f"The cursor of step '{step.name}' does not fit: the saved state would have {size:,} bytes, but the "
-                f"limit is {MAX_STATE_BYTES:,}. Save a position, such as an ID, instead of the data."
+                f"The cursor of step '{step.name}' has {size:,} bytes, but the limit is {MAX_VALUE_BYTES:,}. Save a "
+                "position, such as an ID, instead of the data."
             )
-        return self._save_cursor(step, record, is_progress=data != old.data)
+        is_waiting = self.saved[step.name].state == WAITING and step.outcome is None
+        return self._save_cursor(step, StepRecord(WAITING if is_waiting else STARTED, data))
 
     def wait_for(
         self, jobs: Sequence[JobRef], batches: Sequence[str], timeout: Duration | None
@@ -134,23 +133,26 @@ class StepRunner:
         except TypeError as error:
             self._guard.fail(f"Step '{name}' cannot run. {error}")
 
+    def _codec_of_signal(self, name: str, annotation: Any) -> ValueCodec:
+        try:
+            return ValueCodec(f"The signal '{name}'", Any if annotation is None else annotation)
+        except TypeError as error:
+            self._guard.fail(f"The job cannot wait for its signal. {error}")
+
     def _must_run(self, name: str) -> bool:
         self._reached.add(name)
-        record = self._records.get(name)
-        if record is not None and record.status == "done":
-            return False
-        if record is not None and record.status == "lost":
-            self._fail_for_lost_value(name, record)
-        if self._size_with(name, LARGEST_MARKER) > MAX_STATE_BYTES:
+        records = self.saved.records
+        if name in records:
+            return records[name].state != FINISHED
+        if len(records) >= MAX_STEPS:
             self._guard.fail(
-                f"Step '{name}' cannot run, because {len(self._records)} steps have filled the saved state of "
-                f"{MAX_STATE_BYTES:,} bytes. Return smaller values, or replace a loop of steps by a cursor or children."
+                f"Step '{name}' cannot run, because the job has reached the limit of {MAX_STEPS:,} steps. Replace a "
+                "loop of steps by a cursor or children."
             )
-        skipped = [each for each in self._records if each not in self._reached]
-        if record is None and skipped and not self._has_warned:
+        if not self._has_warned and not records.keys() <= self._reached:
             self._has_warned = True
             message = "Job %s runs the new step '%s' before its stored steps %s. A renamed step repeats its work."
-            log.warning(message, self._lease.id, name, skipped)
+            log.warning(message, self._lease.id, name, [each for each in records if each not in self._reached])
         return True
 
     @contextlib.contextmanager
@@ -178,75 +180,61 @@ class StepRunner:
             self._guard.fail(f"Step '{step.name}' returned before its wait had ended. Await wait_for().")
         if isinstance(value, WaitOutcome):
             self._guard.fail(f"Step '{step.name}' returned a WaitOutcome. Return what you need, such as a result.")
+        fix = f"Then run `schedctl job requeue {self._lease.id}`, which repeats only this step."
         try:
             data = codec.dump_exactly(value)
         except Exception as error:
-            return self._lose_value(step.name, StepRecord("lost"), error)
-        record = StepRecord("done", data)
-        if self._size_with(step.name, record) > MAX_STATE_BYTES:
-            return self._lose_value(step.name, StepRecord("lost", f"{len((data or '').encode())}"))
-        return self._save({step.name: record}, step.name)
+            self._guard.fail(
+                f"Step '{step.name}' has run, but its value cannot be serialized. Return plain JSON, annotate the "
+                f"function's result, or pass its type. {fix} {error}"
+            )
+        if (size := len((data or "").encode())) > MAX_VALUE_BYTES:
+            self._guard.fail(
+                f"Step '{step.name}' has run, but its value has {size:,} bytes, and the limit is {MAX_VALUE_BYTES:,}. "
+                f"Store the data elsewhere, and return a reference to it. {fix}"
+            )
+        return self._save_value(step.name, data)
 
-    def _stored_value(self, name: str, codec: ValueCodec) -> Any:
+    def _stored_value(self, name: str, load: Callable[[Any], Any]) -> Any:
         self._guard.check()
         try:
-            value = codec.load(json.loads(self._records[name].data or "null"))
+            value = load(self.saved[name].data)
         except (TypeError, ValueError) as error:
-            self._guard.wait_for_another_build(f"This build cannot read a stored step. {error}")
+            self._guard.wait_for_another_build(f"This build cannot read what '{name}' has stored. {error}")
         self._guard.finish(name)
         return value
 
-    def _record_of(self, step: _RunningStep) -> StepRecord:
-        return self._records.get(step.name, StepRecord("started"))
+    async def _save_value(self, name: str, data: str | None) -> None:
+        await self.saved.save(name, StepRecord(FINISHED, data))
+        self._guard.check_at_safe_point()
 
-    def _size_with(self, name: str, record: StepRecord) -> int:
-        return len(encode_state(self._records | {name: record}).encode())
-
-    async def _lose_value(self, name: str, record: StepRecord, error: Exception | None = None) -> None:
-        await self._save({name: record}, name, may_release=False)
-        self._fail_for_lost_value(name, record, error)
-
-    def _fail_for_lost_value(self, name: str, record: StepRecord, error: Exception | None = None) -> NoReturn:
-        if record.data is None:
-            problem = "cannot be serialized. Return plain JSON, annotate the function's result, or pass its type"
-        else:
-            problem = (
-                f"of {record.data} bytes does not fit: all steps share {MAX_STATE_BYTES:,} bytes. Store the data "
-                "elsewhere, and return a reference to it"
-            )
-        fix = f"Then run `schedctl job requeue {self._lease.id} --start-over`, which repeats all steps."
-        self._guard.fail(f"Step '{name}' has run, but its value {problem}. {fix} {error or ''}".rstrip())
-
-    async def _save_empty_state(self) -> None:
-        """A job that cannot save, or must wait for capacity, finds out before its first step has had any effect."""
-        await self._save({}, "", without_progress=True)
-        self._has_state = True
-
-    async def _save_cursor(self, step: _RunningStep, record: StepRecord, *, is_progress: bool) -> None:
+    async def _save_cursor(self, step: _RunningStep, record: StepRecord) -> None:
         # A save that starts after its step has returned must not replace the step's value.
         if self._step is not step:
             self._guard.fail(f"Step '{step.name}' returned before it had saved its cursor. Await save_cursor().")
         outcome = step.outcome
-        await self._save({step.name: record}, step.name, without_progress=not is_progress)
+        await self.saved.save(step.name, record)
+        self._guard.check_at_safe_point()
+        await self.saved.prepare(step.name)
         if outcome is not None:
             step.outcome = None
 
+    async def _suspend_unless_finished(self, name: str, suspension: Json) -> None:
+        await self.saved.prepare(name)
+        if self._must_run(name):
+            await self.saved.save(name, StepRecord(FINISHED if "sleep" in suspension else WAITING), suspension)
+
     async def _wait(self, step: _RunningStep, wait: Json) -> WaitOutcome:
         try:
-            is_resumed = self._record_of(step).status == "waiting"
-            if is_resumed and (outcome := parse_wait_outcome(await self._lease.read("awaited"))).targets:
+            state, cursor = self.saved[step.name]
+            if state == WAITING and (outcome := parse_wait_outcome(await self._lease.read("awaited"))).targets:
                 step.outcome = self._match(step, outcome, wait)
                 return step.outcome
-
-            # The cluster keeps only the last suspension, so any other waiting step has to wait again.
-            waiting = {name: each for name, each in self._records.items() if each.status == "waiting"}
-            changes = {name: StepRecord("started", each.data) for name, each in waiting.items()}
-            changes[step.name] = StepRecord("waiting", self._record_of(step).data)
             if self._step is not step:
                 self._guard.fail(f"Step '{step.name}' returned before its wait had ended. Await wait_for().")
             self._guard.check()
-            state = encode_state(self._records | changes)
-            await self._lease.suspend({"state": state, "step": step.name, "wait": wait})
+            await self.saved.save(step.name, StepRecord(WAITING, cursor), {"wait": wait})
+            raise Suspended
         finally:
             step.is_in_wait = False
 
@@ -266,20 +254,17 @@ class StepRunner:
         if (outcome := step.outcome) is None or self._lease.cancelled:
             return
         if outcome.timed_out or any(each.status != "SUCCEEDED" for each in outcome.targets):
-            record = StepRecord("started", self._record_of(step).data)
             with contextlib.suppress(Exception, JobCancelledError):
-                await self._save({step.name: record}, step.name, without_progress=True, may_release=False)
+                await self.saved.save(step.name, StepRecord(STARTED, self.saved[step.name].data))
 
-    async def _save(
-        self, changes: dict[str, StepRecord], step: str, *, without_progress: bool = False, may_release: bool = True
-    ) -> None:
-        request = {"state": encode_state(self._records | changes), "step": step, "without_progress": without_progress}
-        try:
-            await self._lease.save(request)
-        except SchedError as error:
-            if error.reason == "INVALID_STATE":
-                self._guard.fail(f"The job cannot have steps. {error}")
-            self._guard.end(error)
-        self._records = self._records | changes
-        if may_release:
-            self._guard.check_at_safe_point()
+
+def _load_signal(data: str | bytes | None, codec: ValueCodec) -> Any:
+    """The HTTP API stores a bare string as its text, which may or may not look like JSON."""
+    if data is None:
+        return None
+    try:
+        return codec.load(parse_if_json(data))
+    except TypeError:
+        with contextlib.suppress(TypeError):
+            return codec.load(data)
+        raise

@@ -26,7 +26,7 @@ class Attempt:
     def __init__(self, recorder: Recorder, job: SubmittedJob, handler: Handler, fields: Json, resumes: bool) -> None:
         shutdown, token = asyncio.Event(), next(_fencing_tokens)
         leased = {name: value for name, value in job.raw.items() if name != "run_timeout"} | job._schedule | fields
-        leased |= {"id": job.id, "execution_id": job._execution_id, "saved_state": job._saved_state}
+        leased |= {"id": job.id, "execution_id": job._execution_id, "has_saved": True}
         leased |= {"lease": f"test.{token}.1", "fencing_token": token, "batch": job.batch or ""}
 
         async def create_lease() -> Lease:

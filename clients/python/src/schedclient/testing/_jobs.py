@@ -45,7 +45,6 @@ class SubmittedJob:
         self._predecessor = predecessor
         self._execution_id = str(uuid.uuid4())
         self._schedule: Json = {}  # The lease's fields for a schedule's run.
-        self._saved_state: str | None = None
         self._groups: dict[str, Group] = {}
         self._awaited: Json = {}
         self._outcome: Json | None = None

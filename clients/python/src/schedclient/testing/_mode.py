@@ -15,7 +15,7 @@ from .._codec import encode_request, typed_result
 from .._core import core_of
 from .._definitions import Definition
 from .._handles import AsyncJobHandle, JobHandle
-from .._options import PreparedJob, check_names
+from .._options import JobRef, PreparedJob, check_names, job_ids
 from .._transport import Transport
 from .._unapplied import UnappliedDeclarations
 from ._jobs import SchedTestError, SubmittedBatch, SubmittedJob
@@ -46,6 +46,8 @@ class RunOptions(TypedDict, total=False):
     """The outcome of the job that this job follows."""
     outcomes: Mapping[str, object]
     """The outcomes of dependencies and of the targets of waits, by job ID or batch name. ``PENDING`` is a timeout."""
+    signals: Mapping[str, object]
+    """The values of the signals that arrive when a job waits for them, by name. ``PENDING`` is a timeout."""
 
 
 class SchedTest:
@@ -132,6 +134,11 @@ class SchedTest:
             raise SchedTestError(f"There is no batch '{name}'. The batches are {list(self._recorder.batches)}.")
         return self._recorder.batches[name]
 
+    def signals(self, id: JobRef) -> dict[str, Any]:
+        """Returns the JSON values of the signals that were sent to a job, by name. The job need not be recorded."""
+        signals = self._recorder.journals[job_ids([id])[0]].signals
+        return {name: json.loads(value) for name, value in signals.items() if value is not None}
+
     def stub(self, type: JobType, outcome: object) -> None:
         """Replaces a type's handler wherever another job needs its outcome, such as a parent or a dependent.
 
@@ -148,7 +155,8 @@ class SchedTest:
 
         Returns the deserialized result, or raises the handler's exception, such as ``Fail`` or ``Snooze``. A recorded
         job continues from its saved state if it is run again. Its children, dependencies, awaited jobs and predecessor
-        get one attempt each, unless they have finished, or an option or a stub gives their outcome.
+        get one attempt each, unless they have finished, or an option or a stub gives their outcome. A sleep ends
+        at once.
 
         A function runs in the caller's thread, and a coroutine on another event loop. See also ``aio.run``.
 
@@ -171,7 +179,13 @@ class SchedTest:
             raise RuntimeError("The test mode is not active. Call run() inside 'with SchedTest() as sched_test:'.")
         job = self._find(runnable)
         _set_fire_time(job, options.get("fire_time"))
-        runner = Runner(self._recorder, self._stubs, options.get("outcomes", {}), options.get("resume", True))
+        runner = Runner(
+            self._recorder,
+            self._stubs,
+            options.get("outcomes", {}),
+            options.get("signals", {}),
+            options.get("resume", True),
+        )
         predecessor = outcome_of(options["predecessor_result"]) if "predecessor_result" in options else None
         outcome = yield from runner.run(job, options.get("attempt", 1), predecessor)
         return typed_result({"id": job.id, **outcome}, job._core.handlers[job.type].codec.result)

@@ -3,6 +3,7 @@
 import base64
 import json
 import re
+from collections import defaultdict
 from collections.abc import Callable
 from urllib.parse import parse_qsl, unquote
 
@@ -11,10 +12,12 @@ from .._core import Core, core_of
 from .._errors import FAILED_PRECONDITION, SchedError
 from .._models import Json
 from .._transport import Transport
+from .._worker.saved_steps import FINISHED
 from ._jobs import Group, SchedTestError, SubmittedBatch, SubmittedJob, inherit
 from ._matching import is_similar
 from ._rules import check_child, check_duplicate, check_limits
 from ._schedules import ScheduleRecorder
+from ._steps import Journal
 
 SUCCEEDED = "TARGET_SUCCEEDED"
 
@@ -27,6 +30,8 @@ class Recorder:
         self.batches: dict[str, SubmittedBatch] = {}
         self.schedules = ScheduleRecorder(self._trigger)
         self.leases: dict[str, LeaseRecorder] = {}
+        self.journals = defaultdict[str, Journal](Journal)
+        """By job ID. A signal is also recorded for a job that the test has not submitted."""
         self.unanswered: list[SchedTestError] = []
         self.known_types: set[str] = set()
         """The job types that were submitted, or that the test has named by their definition."""
@@ -71,6 +76,11 @@ class Recorder:
                 return {"results": [self._submit(core, spec) for spec in request["jobs"]]}
             case "GET", "jobs", id, *verb if verb in ([], ["watch"]):
                 return self._describe_finished(id)
+            case "POST", "jobs", id, "signal":
+                outcome = self.jobs[id]._outcome if id in self.jobs else None
+                has_finished = outcome is not None and outcome["status"] == SUCCEEDED
+                self.journals[id].receive(request["name"], request["value"], has_finished=has_finished)
+                return {}
             case "POST", "batches":
                 return _describe(self._open_batch(core, request))
             case "POST", "batches", name, "close":
@@ -135,16 +145,22 @@ class LeaseRecorder:
     def __init__(self, recorder: Recorder, job: SubmittedJob, on_progress: Callable[[], None]) -> None:
         self.wait: Json | None = None
         """The jobs and batches that have suspended the job."""
+        self.signal: Json | None = None
+        """The name and timeout of the wait for a signal that has suspended the job."""
         self.children: list[SubmittedJob] = []
         """The children that have suspended the job."""
         self._recorder = recorder
         self._job = job
+        self._journal = recorder.journals[job.id]
         self._on_progress = on_progress
 
     def answer(self, method: str, resource: list[str], request: Json) -> Json:
         match method, *resource:
-            case "POST", "state":
-                self._save(request)
+            case "POST", "steps":
+                self._check_repeatable()
+                return self._save(request) if "step" in request else {}
+            case "GET", "steps":
+                return {"steps": list(self._journal.steps.values())}
             case "GET", "awaited":
                 return self._job._awaited
             case "POST", "children":
@@ -154,11 +170,20 @@ class LeaseRecorder:
                 return {"outcomes": [{"job": child.id, **(child._outcome or {})} for child in children]}
         return {}
 
-    def _save(self, request: Json) -> None:
-        self._check_repeatable()
-        self._job._saved_state, self.wait = request["state"], request.get("wait")
-        if self.wait is None and not request.get("without_progress"):
+    def _save(self, request: Json) -> Json:
+        step, name = request["step"], request["step"]["name"]
+        if "signal" in request and name in self._journal.signals:
+            self._journal.save(step := step | {"state": FINISHED, "value": self._journal.signals[name] or ""})
+            return {"step": step}
+        has_progressed = self._journal.save(step)
+        if request.keys() & {"wait", "sleep", "signal"}:
+            self._journal.suspend(name)
+            self.wait = request.get("wait")
+            self.signal = request["signal"] | {"name": name} if "signal" in request else None
+            return {"suspended": True}
+        if has_progressed:
             self._on_progress()
+        return {}
 
     def _run_children(self, request: Json) -> Json:
         self._check_repeatable()

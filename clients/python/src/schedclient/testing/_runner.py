@@ -4,13 +4,14 @@ from collections import Counter
 from collections.abc import Generator, Mapping
 from typing import Any, Final, TypeVar
 
-from .._codec import to_json
+from .._codec import encode_signal, to_json
 from .._contract import MAX_RESULT_BYTES
 from .._models import Json
 from ._attempt import Attempt
 from ._jobs import SchedTestError, SubmittedJob
 from ._matching import to_stored
 from ._recorder import SUCCEEDED, Recorder
+from ._steps import Journal
 
 T = TypeVar("T")
 
@@ -18,7 +19,7 @@ T = TypeVar("T")
 Attempts = Generator[Attempt, Json | None, T]
 
 PENDING: Final = object()
-"""The outcome of a job or batch that does not finish, so that a wait for it times out."""
+"""A job or batch that does not finish, or a signal that is never sent, so that a wait for it times out."""
 
 # A handler that does not get beyond these limits would never finish in a test.
 MAX_STARTS = 10_000
@@ -32,11 +33,17 @@ class Runner:
     """One call of ``SchedTest.run``."""
 
     def __init__(
-        self, recorder: Recorder, stubs: Mapping[str, object], outcomes: Mapping[str, object], resumes: bool
+        self,
+        recorder: Recorder,
+        stubs: Mapping[str, object],
+        outcomes: Mapping[str, object],
+        signals: Mapping[str, object],
+        resumes: bool,
     ) -> None:
         self._recorder = recorder
         self._stubs = stubs
         self._outcomes = {name: outcome_of(each) for name, each in outcomes.items()}
+        self._signals = {name: None if each is PENDING else encode_signal(each) for name, each in signals.items()}
         self._resumes = resumes
         self._running: set[SubmittedJob] = set()
 
@@ -59,7 +66,7 @@ class Runner:
         fields = {"attempt": number} | (yield from self._prepare(job, predecessor))
         starts = Counter[object]()
         while True:
-            _count_start(job, starts)
+            _count_start(job, self._recorder.journals[job.id], starts)
             attempt, unanswered = (
                 Attempt(self._recorder, job, handler, fields, self._resumes),
                 self._recorder.unanswered,
@@ -73,9 +80,25 @@ class Runner:
                 return ack, None if "success" in ack else attempt.error_of(ack)
             for child in attempt.requests.children:
                 yield from self._finish(child)
+            if attempt.requests.signal is not None:
+                self._end_wait(job, attempt.requests.signal)
             if attempt.requests.wait is not None:
                 targets = yield from self._targets(attempt.requests.wait)
                 job._awaited |= {"targets": targets, "timed_out": any(each["status"] == _PENDING for each in targets)}
+
+    def _end_wait(self, job: SubmittedJob, wait: Json) -> None:
+        journal, name = self._recorder.journals[job.id], wait["name"]
+        if name not in self._signals:
+            raise SchedTestError(
+                f"{job!r} waits for the signal '{name}'. Send it before run(), or pass run() its value in 'signals', "
+                f"or PENDING for its timeout. The job has received {list(journal.signals)}."
+            )
+        if (value := self._signals[name]) is not None:
+            journal.receive(name, value)
+        elif "timeout" in wait:
+            journal.signals[name] = None
+        else:
+            raise SchedTestError(f"The signal '{name}' cannot stay PENDING, because {job!r} waits without a timeout.")
 
     def _prepare(self, job: SubmittedJob, predecessor: Json | None) -> Attempts[Json]:
         """Finishes the job's dependencies and predecessor, and returns the lease's fields for the predecessor."""
@@ -151,10 +174,11 @@ def _success(result: str | None) -> Json:
     return {"status": SUCCEEDED, "result": result, "result_truncated": len((result or "").encode()) > MAX_RESULT_BYTES}
 
 
-def _count_start(job: SubmittedJob, starts: Counter[object]) -> None:
-    starts[state := (job._saved_state, len(job._groups))] += 1
+def _count_start(job: SubmittedJob, journal: Journal, starts: Counter[object]) -> None:
+    steps = [tuple(each.values()) for each in journal.steps.values()]
+    starts[state := (hash(tuple(steps)), len(job._groups))] += 1
     if starts[state] > MAX_STARTS_FROM_ONE_STATE or len(starts) > MAX_STARTS:
         raise SchedTestError(
-            f"{job!r} has not finished after {starts.total() - 1:,} starts. Its saved state is {job._saved_state}. A "
+            f"{job!r} has not finished after {starts.total() - 1:,} starts. Its last step is {steps[-1:]!s:.200}. A "
             "step must continue from its cursor. If the job just has this many saves, pass resume=False."
         )
