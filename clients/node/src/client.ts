@@ -135,6 +135,7 @@ export class Sched {
       "getJob handle status": "Use get().",
       getResult: "Use result().",
       "cancelJob remove": "Use cancel().",
+      "send sendEvent sendSignal signalJob": "Use signal().",
       "requeueJob retry": "Use requeue().",
       "cron every": "Use schedule() to declare a schedule, or putSchedule() at run time.",
       "addSchedule createSchedule setSchedule updateSchedule upsertSchedule upsertJobScheduler": "Use putSchedule().",
@@ -370,6 +371,17 @@ export class Sched {
   /** Cancels a job. A running handler is asked to stop and may still succeed, unless `force` revokes its lease. */
   async cancel(id: JobRef, options: CancelOptions = {}): Promise<JobState> {
     return JobHandle.of(this.#transport, id).cancel(options);
+  }
+
+  /**
+   * Sends a signal to a job, which keeps it until its handler calls `waitForSignal`. The value is JSON other than
+   * null, of up to 256 KiB. Default: true. The first signal with a name wins, and a repeat with the same value succeeds.
+   *
+   * @throws {SchedError} With the reason `SIGNAL_TOO_LATE` if another value came first, the wait has timed out, or the
+   * job has finished. `metadata.cause` says which.
+   */
+  async signal(id: JobRef, name: string, value?: unknown): Promise<void> {
+    await JobHandle.of(this.#transport, id).signal(name, value);
   }
 
   /** Runs a dead job again, with a new set of attempts. It is not retried after a lost response. */

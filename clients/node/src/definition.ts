@@ -49,7 +49,7 @@ export let describeJob: (
 ) => { transport: Transport; spec: WireJobSpec };
 
 /**
- * A job type with its options. The payload is JSON of up to 64 KiB. Invalid options and payloads throw `TypeError`,
+ * A job type with its options. The payload is JSON of up to 256 KiB. Invalid options and payloads throw `TypeError`,
  * and a rejection by the cluster throws `SchedError`.
  */
 export class JobDefinition<Payload, Result> {

@@ -1,9 +1,9 @@
 import { JobFailedError } from "./errors.js";
-import { decodeResult, decodeState } from "./json.js";
+import { decodeResult, decodeText, encodeSignal } from "./json.js";
 import { type DueOptions, dueOptions } from "./options.js";
 import { type Pause, pausesOf } from "./pause.js";
 import type { Transport } from "./transport.js";
-import { type Duration, flag, message, type Optional, type Schema } from "./validation.js";
+import { type Duration, flag, message, nonEmptyText, type Optional, type Schema } from "./validation.js";
 import { waitUntil, watchUntil } from "./waiting.js";
 import { jobId, type WaitTarget, waitTargetOf } from "./waits.js";
 import type { WireChildGroup, WireJob, WireSubmitted } from "./wire.js";
@@ -40,19 +40,23 @@ export interface JobInfo {
   heldByOverride: boolean;
   /** The ID of the follow-up job, once it has been submitted. */
   followedBy: string | undefined;
-  /** The value that the handler saved last, while the job can run again. */
+  /** The raw state of a handler without steps, while the job can run again. */
   savedState: unknown;
   /** The step that the handler named in its last save. */
   step: string | undefined;
   /** What the job is waiting for: its dependencies, or the targets of its wait. */
   waitsFor: WaitTarget[];
-  /** Whether the handler waits: for `waitsFor`, at most until `dueAt`, or for its children or capacity. */
+  /** The name of the signal that the job is waiting for. */
+  waitsForSignal: string | undefined;
+  /** The names of the signals that the job has received, while it can run again. */
+  signals: string[];
+  /** Whether the handler sleeps, or waits for `waitsFor`, a signal, its children or capacity. */
   suspended: boolean;
   /** The IDs of up to 100 jobs that wait for this job. */
   awaitedBy: string[];
   /** For a child: its parent's ID, the name of its group, and its position in the group, from 0. */
   childOf: { parent: string; group: string; index: number } | undefined;
-  /** The steps in the saved state, in the order in which they started. */
+  /** The saved steps, in the order in which they started. */
   steps: StepInfo[];
   /** The last 100 groups of children, oldest first, while the job can run again. */
   children: ChildGroup[];
@@ -60,10 +64,10 @@ export interface JobInfo {
   hasChildren: boolean;
 }
 
-/** A step that has finished, saved a cursor or waited. After `VALUE_LOST`, the job must start over. */
+/** A step that has finished, saved a cursor or waited. */
 export interface StepInfo {
   name: string;
-  state: "STARTED" | "WAITING" | "FINISHED" | "VALUE_LOST";
+  state: "STARTED" | "WAITING" | "FINISHED";
 }
 
 /** The children of one `runChildren` call. */
@@ -155,7 +159,7 @@ export class JobHandle<Result = unknown> {
    * Waits like `wait`, and returns the handler's result.
    *
    * @throws {JobFailedError} The job finished in a state other than `SUCCEEDED`.
-   * @throws {ResultError} The result exceeds 4 KiB or is not JSON.
+   * @throws {ResultError} The result exceeds 256 KiB or is not JSON.
    */
   async result(options: WaitOptions = {}): Promise<Result> {
     const job = await this.#waitUntilFinal(options);
@@ -172,6 +176,18 @@ export class JobHandle<Result = unknown> {
   /** Cancels the job. A running handler is asked to stop and may still succeed, unless `force` revokes its lease. */
   async cancel(options: CancelOptions = {}): Promise<JobState> {
     return this.#change("cancel", cancelOptions(options, "options"));
+  }
+
+  /**
+   * Sends a signal to the job, which keeps it until its handler calls `waitForSignal`. The value is JSON other than
+   * null, of up to 256 KiB. Default: true. The first signal with a name wins, and a repeat with the same value succeeds.
+   *
+   * @throws {SchedError} With the reason `SIGNAL_TOO_LATE` if another value came first, the wait has timed out, or the
+   * job has finished. `metadata.cause` says which.
+   */
+  async signal(name: string, value?: unknown): Promise<void> {
+    const body = { name: nonEmptyText(name, "The signal's name"), value: encodeSignal(value) };
+    await this.#transport.request("POST", `${jobPath(this.id)}:signal`, { body });
   }
 
   /** Runs a dead job again, with a new set of attempts. It is not retried after a lost response. */
@@ -224,9 +240,11 @@ export function jobInfoOf(job: WireJob): JobInfo {
     pauses: pausesOf(job),
     heldByOverride: job.held_by_override ?? false,
     followedBy: job.followed_by,
-    savedState: decodeState(job),
+    savedState: decodeText(job.saved_state, job.saved_state_base64),
     step: job.step,
     waitsFor: (job.waits_for ?? []).map(waitTargetOf),
+    waitsForSignal: job.waits_for_signal,
+    signals: (job.signals ?? []).map(({ name }) => name),
     suspended: job.suspended ?? false,
     awaitedBy: job.awaited_by ?? [],
     childOf: job.child_of && { index: 0, ...job.child_of },

@@ -67,6 +67,6 @@ export type {
 export type { TriggerOptions } from "./trigger.js";
 export type { Duration, Time } from "./validation.js";
 export type { AwaitedTarget, ChildOutcome, TargetStatus, WaitOutcome, WaitTarget, WaitTargets } from "./waits.js";
-export type { Handler, JobContext, WaitForOptions } from "./worker/context.js";
+export type { Handler, JobContext, SignalOptions, WaitForOptions } from "./worker/context.js";
 export type { WorkerOptions } from "./worker/settings.js";
 export type { Worker } from "./worker/worker.js";

@@ -1,15 +1,12 @@
 // Payloads and results are stored as JSON text, so that every client reads the same value, including a bare string.
 import { inspect, types } from "node:util";
 import { Fail, messageOf, ResultError } from "./errors.js";
-import type { WireLease, WireResult, WireSavedState } from "./wire.js";
+import type { WireLease, WireResult } from "./wire.js";
 
 const JSON_TYPE = "application/json";
 
 /** The start of the text that is stored in place of a result that cannot be stored. */
 export const NOT_STORED = "The handler's result could not be stored:";
-
-// A string, or a character that gives JSON its structure.
-const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{},:]/g;
 
 /** The type of a value after a round trip through JSON. For example, a `Date` becomes a string. */
 export type Serialized<T> = T extends { toJSON(): infer Json }
@@ -67,7 +64,11 @@ export function decodeResult(job: WireResult): unknown {
   if (job.deleted) throw new ResultError(job.id, "The job was deleted.");
   if (job.redacted) throw new ResultError(job.id, "This API token may not read it. Use the submitter's token.");
   if (job.result_truncated) {
-    throw new ResultError(job.id, "It exceeds 4 KiB. Store it elsewhere, and return a reference to it.");
+    throw new ResultError(
+      job.id,
+      "It was truncated. A result can have 256 KiB, so store larger data elsewhere, and return a reference to it. If " +
+        "it was only read together with too many others, read it by the job's ID.",
+    );
   }
 
   const bytes = job.result_base64 === undefined ? undefined : Buffer.from(job.result_base64, "base64");
@@ -88,9 +89,16 @@ export function encodeStepValue(stepValue: unknown): string | undefined {
   });
 }
 
-/** Saved state that is not JSON, as from a shell worker, is text or bytes. */
-export function decodeState({ saved_state: state, saved_state_base64: base64 }: WireSavedState): unknown {
-  if (base64 === undefined) return typeof state === "string" ? parseOr(state, state) : state;
+/** Returns JSON text, so that the string "42" and the number 42 stay distinct. */
+export function encodeSignal(value: unknown): string {
+  const json = encodeStepValue(value) ?? "true";
+  if (json === "null") throw new TypeError("A signal's value cannot be null. Omit the value, or pass false.");
+  return json;
+}
+
+/** Decodes a bytes field. Content that is not JSON, as from a shell worker, is text or bytes. */
+export function decodeText(content: unknown, base64: string | undefined): unknown {
+  if (base64 === undefined) return typeof content === "string" ? parseOr(content, content) : content;
   const bytes = Buffer.from(base64, "base64");
   return parseOr(bytes.toString(), bytes);
 }
@@ -101,29 +109,6 @@ export function parseOr(json: string, fallback: unknown): unknown {
   } catch {
     return fallback;
   }
-}
-
-/** Returns the unchanged text of each item of a valid JSON array, or of each name and value of an object. */
-export function splitJson(json: string): string[] {
-  const parts: string[] = [];
-  let [depth, start] = [0, 0];
-  for (const { 0: token, index } of json.matchAll(JSON_TOKEN)) {
-    if ("[{".includes(token) && ++depth === 1) start = index + 1;
-    if (",:]}".includes(token) && depth === 1) {
-      parts.push(json.slice(start, index).trim());
-      start = index + 1;
-    }
-
-    if ("]}".includes(token)) depth--;
-  }
-
-  return parts.filter(Boolean);
-}
-
-/** Returns the unchanged text of a value in a valid JSON object that has it. */
-export function jsonMember(json: string, name: string): string {
-  const parts = splitJson(json);
-  return parts[parts.findIndex((part, index) => index % 2 === 0 && JSON.parse(part) === name) + 1] as string;
 }
 
 function isJson(contentType: string): boolean {

@@ -61,8 +61,6 @@ export interface RequestOptions {
   alwaysRetry?: boolean;
   /** Goes directly to a reachable leader even if its URL is not configured. Only for requests that may be repeated. */
   prefersLeader?: boolean;
-  /** Decodes the body of a successful response. It returns undefined for text that is not JSON. */
-  parse?: (json: string) => unknown;
   signal?: AbortSignal | undefined;
 }
 
@@ -116,7 +114,7 @@ export class Transport {
       try {
         const request = { method, headers, timeout: RESPONSE_MS + waitMs, signal };
         const response = await this.#send(endpoint, path, request, body, deadline);
-        const content = await read(endpoint, response, options.parse);
+        const content = await read(endpoint, response);
         void this.endpoints.recordSuccess(endpoint, response.headers, prefersLeader);
         return content as T;
       } catch (cause) {
@@ -239,9 +237,9 @@ export async function backOff(failures: number, signal?: AbortSignal, deadline?:
   await sleep(Math.min(delayMs, remainingMs), undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
 
-async function read(endpoint: Endpoint, response: IncomingMessage, parse?: RequestOptions["parse"]): Promise<unknown> {
+async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unknown> {
   const [status, body] = [response.statusCode ?? 0, await text(response)];
-  const json = (status === 200 && parse ? parse(body) : parseOr(body, undefined)) as Partial<WireError> | undefined;
+  const json = parseOr(body, undefined) as Partial<WireError> | undefined;
   if (status === 200 && json) return json;
   if (status === 413 && !json?.reason) throw tooLarge(endpoint, "HTTP 413");
 

@@ -30,7 +30,7 @@ export interface AwaitedTarget extends WaitTarget {
    * Returns the job's result. Pass its definition to get a typed result.
    *
    * @throws {Error} The target is a batch, or has not succeeded.
-   * @throws {ResultError} The job was deleted, or its result exceeds 4 KiB or is not JSON.
+   * @throws {ResultError} The job was deleted, or its result exceeds 256 KiB or is not JSON.
    */
   result<Result = unknown>(definition?: JobDefinition<never, Result>): Result;
 }
@@ -54,7 +54,7 @@ export interface ChildOutcome<Result = unknown> {
   /** The start of the last error of a child that has not succeeded. */
   error: string | undefined;
   /**
-   * Returns the child's result. A result that exceeded 4 KiB or was not JSON fails the parent permanently.
+   * Returns the child's result. A result that exceeded 256 KiB or was not JSON fails the parent permanently.
    *
    * @throws {ChildFailed} The child has not succeeded.
    */

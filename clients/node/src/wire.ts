@@ -65,6 +65,34 @@ export interface WireAwaited {
   timed_out?: boolean;
 }
 
+export interface WireStep {
+  name: string;
+  state: "STEP_STARTED" | "STEP_WAITING" | "STEP_FINISHED";
+  /** The JSON text of the value or the cursor. Only a signal's value can be anything else. */
+  value?: string | undefined;
+  value_base64?: string;
+}
+
+export interface WireSuspension {
+  wait?: { jobs?: string[]; batches?: string[] };
+  sleep?: string;
+  signal?: { timeout?: string };
+}
+
+export interface WireSaveResponse {
+  suspended?: boolean;
+  cancelling?: boolean;
+  short_of_space?: boolean;
+  step?: WireStep;
+}
+
+export interface WireStepPage {
+  steps?: WireStep[];
+  next_index?: number;
+  short_of_space?: boolean;
+  has_raw_state?: boolean;
+}
+
 export interface WireGroupIdentity {
   name: string;
   count: number;
@@ -112,6 +140,8 @@ export interface WireJob extends WireResult, WireSavedState {
   steps?: { name?: string; state?: string }[];
   children?: WireChildGroup[];
   has_children?: boolean;
+  waits_for_signal?: string;
+  signals?: { name: string }[];
 }
 
 export interface WireBatch {
@@ -186,6 +216,7 @@ export interface WireLease extends WireSavedState {
   parent_result_base64?: string;
   parent_result_truncated?: boolean;
   save_number?: string;
+  has_saved?: boolean;
   cancelling?: boolean;
 }
 

@@ -165,7 +165,7 @@ describe("children", { concurrency: 6 }, () => {
     INVALID_FIELD: () => [[1], { priority: 99 }],
     DEPENDENCY_CYCLE: () => [[1], { after: ["j"] }],
     "10000": () => [range(10_001)],
-    "4 KiB": () => [[5_000]],
+    "256 KiB": () => [[300_000]],
     "'g' had thrown": () => [[1], { uniqueKey: "held" }],
   };
   for (const [mentioned, mistake] of Object.entries(mistakes)) {
@@ -273,6 +273,22 @@ describe("children", { concurrency: 6 }, () => {
       assert.deepEqual([(await sched.wait("j")).state, ran.sort()], ["SUCCEEDED", [0, 1, 1]]);
     });
   }
+
+  it("a requeue does not reopen a group once a step has begun to compensate", async (t) => {
+    const { sched } = await connect();
+    const ran: string[] = [];
+    const failing = (name: string) => () => ran.push(name) && Promise.reject(new Fail("no"));
+    const ship = sched.job("ship", {}, failing("ship"));
+
+    await runJob(t, sched, async (job) => {
+      await job.step("charge", ignore);
+      await job.runChildren("ship", ship, [undefined]).catch(() => job.step("refund", failing("refund")));
+    });
+    await sched.requeue("j");
+    await sched.wait("j");
+
+    assert.deepEqual(ran, ["ship", "refund", "refund"]);
+  });
 
   it("another error during the handling of a failure is retried", async (t) => {
     const { sched } = await connect();

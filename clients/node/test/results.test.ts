@@ -61,7 +61,7 @@ describe("results", { concurrency: 4 }, () => {
       new Map(),
       { at: new Date(Number.NaN) },
       { error: new Error("e") },
-      "x".repeat(5_000),
+      "x".repeat(300_000),
       "x".repeat(10_000_000),
     ];
     const job = sched.job("t", {}, (index: number) => values[index]);

@@ -3,7 +3,20 @@ import assert from "node:assert/strict";
 import { json } from "node:stream/consumers";
 import { describe, it } from "node:test";
 import type { JobAbortedError, JobContext, SchedError, StopReason } from "schedclient";
-import { connect, deferred, FAST_RETRY, ignore, type Json, observe, proxy, runJob, SILENT, work } from "./support.js";
+import {
+  connect,
+  deferred,
+  FAST_RETRY,
+  ignore,
+  type Json,
+  nginx,
+  observe,
+  proxy,
+  runJob,
+  SILENT,
+  savedSteps,
+  work,
+} from "./support.js";
 
 const fails = () => assert.fail("Not now.");
 
@@ -22,13 +35,13 @@ describe("steps", { concurrency: 6 }, () => {
 
     assert.deepEqual([state, runs], ["SUCCEEDED", 2]);
     assert.deepEqual(received, Array(2).fill([{ é: 1, at: "1970-01-01T00:00:00.000Z" }, null, undefined]));
-    const records = '["value","done",{"é":1,"at":"1970-01-01T00:00:00.000Z"}],["null","done",null],["none","done"]';
-    assert.equal(saves.at(-1).state, `{"steps":[${records}]}`);
+    const value = 'value finished {"é":1,"at":"1970-01-01T00:00:00.000Z"}';
+    assert.deepEqual(savedSteps(saves), [value, "null finished null", "none finished"]);
   });
 
   it("each attempt receives the last cursor, and progress renews the attempts", async (t) => {
     const { sched, saves } = await observe(t, async ({ path, response, upstream, pass }) => {
-      if (!path.endsWith("/state") || saves.length > 1) return pass();
+      if (!path.endsWith("/steps") || saves.length > 1) return pass();
       (await upstream()).resume();
       response.destroy();
     });
@@ -44,8 +57,8 @@ describe("steps", { concurrency: 6 }, () => {
     );
 
     assert.deepEqual([state, received], ["SUCCEEDED", [undefined, ...cursors]]);
-    const sent = saves.slice(0, 5).map((save) => `${save.number} ${save.without_progress}`);
-    assert.deepEqual(sent, ["1 true", "1 true", "2 false", "3 false", "1 false"]);
+    const sent = saves.slice(0, 5).map((save) => `${save.number} ${"step" in save}`);
+    assert.deepEqual(sent, ["1 false", "1 false", "2 true", "3 true", "1 true"]);
   });
 
   it("a redelivered lease continues its save numbers", async (t) => {
@@ -54,9 +67,9 @@ describe("steps", { concurrency: 6 }, () => {
     const url = await proxy(t, async ({ path, response, upstream, pass }) => {
       if (!path.endsWith(":poll") || isRedelivery) return pass();
       const { jobs } = (await json(await upstream())) as Json;
-      await direct.call("POST", `/v1/leases/${jobs[0].lease}/state`, {
+      await direct.call("POST", `/v1/leases/${jobs[0].lease}/steps`, {
         number: 5,
-        state: '{"steps":[["a","done",1]]}',
+        step: { name: "a", state: "STEP_FINISHED", value: "1" },
       });
       isRedelivery = true;
       response.destroy();
@@ -83,7 +96,7 @@ describe("steps", { concurrency: 6 }, () => {
     assert.deepEqual([state, attempts], ["SUCCEEDED", 1]);
   });
 
-  it("unknown steps are kept unchanged, and a new step before them warns", async (t) => {
+  it("a job of 1.0.0-rc.2 continues, and a new step before its stored steps warns", async (t) => {
     const warnings: string[] = [];
     const logger = { ...SILENT, warn: (line: string) => void warnings.push(line) };
     const { sched, saves } = await observe(t, undefined, { logger });
@@ -96,7 +109,7 @@ describe("steps", { concurrency: 6 }, () => {
     await runJob(t, sched, handler, { state: `{"steps":[${unknown},["b","started",0]]}` });
 
     assert.deepEqual(cursors, [undefined, undefined, 0]);
-    assert.equal(saves.at(-1).state, `{"steps":[${unknown},["b","done"],["inserted","done"],["also","done"]]}`);
+    assert.deepEqual(savedSteps(saves), ["inserted finished", "also finished", "b finished"]);
     assert.equal(warnings.length, 1);
     assert.match(`${warnings}`, /'inserted'.*'gone', 'b'/);
   });
@@ -116,7 +129,7 @@ describe("steps", { concurrency: 6 }, () => {
       await runJob(t, sched, handler, { state: saved });
 
       assert.deepEqual(ran, [["b", cursor]]);
-      assert.equal(saves.at(-1).state, '{"steps":[["a","done"],["b","done"]]}');
+      assert.deepEqual(savedSteps(saves), ["b finished"]);
     });
   }
 
@@ -145,7 +158,9 @@ describe("steps", { concurrency: 6 }, () => {
     ["cursor", (job) => job.cursor],
     ["saveCursor()", (job) => job.step("a", ignore).then(() => job.saveCursor(1))],
     ["waitFor()", (job) => job.waitFor({ jobs: ["x"] })],
-    ["4096", (job) => job.step("a", () => job.saveCursor("x".repeat(5_000)))],
+    ["262144", (job) => job.step("a", () => job.saveCursor("x".repeat(300_000)))],
+    ["'nap'", (job) => job.step("a", () => job.sleep("nap", "1s"))],
+    ["not inside a step", (job) => job.step("a", () => job.waitForSignal("go"))],
     ["NaN", (job) => job.step("a", () => job.saveCursor(Number.NaN))],
     ["'called'", (job) => job.step("called", Promise.resolve() as Json)],
     ["'forgetful'", (job) => job.step("forgetful", () => void job.waitFor({ jobs: ["x"] }))],
@@ -186,35 +201,48 @@ describe("steps", { concurrency: 6 }, () => {
     });
   }
 
-  const lost = { large: "é".repeat(2_500), NaN: [Number.NaN], Map: new Map(), function: { fails }, bigint: 1n };
+  const lost = { large: "é".repeat(131_072), NaN: [Number.NaN], Map: new Map(), function: { fails }, bigint: 1n };
   for (const [kind, value] of Object.entries({ ...lost, Buffer: Buffer.of(1), "invalid Date": new Date("soon") })) {
-    it(`a lost value fails the job until it starts over: ${kind}`, async (t) => {
+    it(`a value that cannot be stored fails the job, and a requeue repeats only its step: ${kind}`, async (t) => {
       const { sched } = await connect();
-      const size = kind === "large" ? [5_002] : [];
-      let runs = 0;
+      const ran: string[] = [];
 
-      const job = await runJob(t, sched, (job) => job.step("a", () => ++runs && value));
+      const job = await runJob(t, sched, async (job) => {
+        await job.step("before", () => ran.push("before"));
+        await job.step("a", () => (ran.push("a") === 2 ? value : "fixed"));
+      });
 
-      assert.deepEqual([job.state, job.attempts, job.savedState], ["DEAD", 1, { steps: [["a", "lost", ...size]] }]);
-      assert.deepEqual(job.steps, [{ name: "a", state: "VALUE_LOST" }]);
-      for (const each of ["'a'", "--start-over", ...size]) assert.ok(job.error?.includes(`${each}`), job.error);
-      for (const startOver of [false, true]) {
-        await sched.call("POST", "/v1/jobs:requeue", { ids: ["j"], start_over: startOver });
-        assert.deepEqual([(await sched.wait("j")).state, runs], ["DEAD", startOver ? 2 : 1]);
-      }
+      assert.deepEqual([job.state, job.attempts, job.steps], ["DEAD", 1, [{ name: "before", state: "FINISHED" }]]);
+      assert.match(`${job.error}`, kind === "large" ? /'a'.*262146.*requeue j`/ : /'a'.*requeue j`/);
+      await sched.requeue("j");
+      assert.deepEqual([(await sched.wait("j")).state, ran], ["SUCCEEDED", ["before", "a", "a"]]);
     });
   }
 
-  it("a step does not run if its loss could not be recorded", async (t) => {
-    const { sched } = await connect();
+  it("values of 256 KiB pass nginx, and are read in pages until they fill 4 MiB", async (t) => {
+    const { sched } = await connect({ endpoints: [await nginx()] });
+    const value = '"'.repeat((256 << 10) / 2 - 1);
     let runs = 0;
 
-    const { state, attempts, steps } = await runJob(t, sched, async (job) => {
-      await job.step("a", () => "x".repeat(4_096 - '{"steps":[["a","done",""]]}'.length));
-      await job.step("b", () => ++runs);
+    const { state, steps, error } = await runJob(t, sched, async (job) => {
+      for (let i = 0; i < 17; i++) {
+        if (i === 15 && job.attempt === 1) fails();
+        assert.ok((await job.step(`s${i}`, () => ++runs && value)) === value);
+      }
     });
 
-    assert.deepEqual([state, attempts, steps, runs], ["DEAD", 1, [{ name: "a", state: "FINISHED" }], 0]);
+    assert.deepEqual([state, runs - steps.length, steps.length >= 15], ["DEAD", 1, true]);
+    assert.match(`${error}`, /STEPS_TOO_LARGE/);
+  });
+
+  it("a worker asks before each step and after each cursor while space is short", async (t) => {
+    const { sched, saves } = await observe(t, ({ path, response, pass }) =>
+      path.endsWith("/steps") ? response.end('{"short_of_space":true}') : pass(),
+    );
+
+    await runJob(t, sched, (job) => job.step("a", () => job.saveCursor(1)).then(() => job.step("b", ignore)));
+
+    assert.equal(saves.map(({ step }) => step?.name ?? "ask").join(), "ask,a,ask,a,ask,b");
   });
 
   it("a job with one attempt fails before its first step", async (t) => {
@@ -229,8 +257,8 @@ describe("steps", { concurrency: 6 }, () => {
 
   it("a rejected save fails the attempt without running its catch block", async (t) => {
     const { sched, saves } = await observe(t, ({ path, response, pass }) => {
-      if (!path.endsWith("/state") || saves.length > 1) return pass();
-      return response.writeHead(400).end(JSON.stringify({ code: 9, reason: "FEATURE_NOT_ENABLED", message: "No." }));
+      if (!path.endsWith("/steps") || saves.length > 1) return pass();
+      return response.writeHead(400).end(JSON.stringify({ code: 7, reason: "PERMISSION_DENIED", message: "No." }));
     });
     const events: string[] = [];
 
@@ -244,7 +272,7 @@ describe("steps", { concurrency: 6 }, () => {
   it("a job that waits for capacity runs no step and sends no ack", async (t) => {
     // The cluster has not ended the lease, so the next poll delivers it again.
     const { sched, saves, requests } = await observe(t, ({ path, response, pass }) =>
-      path.endsWith("/state") && saves.length === 1 ? response.end('{"waits_for_capacity":true}') : pass(),
+      path.endsWith("/steps") && saves.length === 1 ? response.end('{"suspended":true}') : pass(),
     );
     const events: string[] = [];
 
@@ -271,14 +299,14 @@ describe("steps", { concurrency: 6 }, () => {
 
       assert.equal(await stopped.promise, force ? "LEASE_LOST" : "CANCELLED");
       assert.equal((await handle.wait()).state, "CANCELLED");
-      assert.equal(saves.at(-1).state, '{"steps":[["a","started",1]]}');
+      assert.deepEqual(savedSteps(saves), ["a started 1"]);
     });
   }
 
-  const points = { step: undefined, children: undefined, cursor: ["a", "started", 5], value: ["a", "done", 7] };
+  const points = { step: [], children: [], cursor: ["a started 5"], value: ["a started 5", "a finished 7"] };
   for (const [point, record] of Object.entries(points)) {
     it(`a stopping worker releases a job at its next step, save or call: ${point}`, async (t) => {
-      const { sched } = await connect();
+      const { sched, saves } = await observe(t);
       const stopAt = (...points: string[]) => points.includes(point) && void worker.stop();
       const job = sched.job("t", {}, async (_, job) => {
         const load = async () => {
@@ -295,8 +323,8 @@ describe("steps", { concurrency: 6 }, () => {
 
       await worker.done;
 
-      const { state, attempts, savedState, step } = await handle.get();
-      assert.deepEqual([state, attempts, savedState, step], ["READY", 0, record && { steps: [record] }, record?.[0]]);
+      const { state, attempts } = await handle.get();
+      assert.deepEqual([state, attempts, savedSteps(saves)], ["READY", 0, record]);
     });
   }
 });

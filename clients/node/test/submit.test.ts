@@ -39,7 +39,7 @@ it("concurrent submissions share requests within the size limits", async (t) => 
 
 it("an invalid job does not fail the others in its request", async () => {
   const { sched, list } = await connect();
-  const payloads = ["a", "x".repeat(70_000), "b", "unparsable", "c"];
+  const payloads = ["a", "x".repeat(300_000), "b", "unparsable", "c"];
 
   const error = await sched
     .job<string>("t")

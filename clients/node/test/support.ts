@@ -144,11 +144,17 @@ export async function observe(
   const url = await proxy(t, (exchange) => {
     const { path, body } = exchange;
     requests.push(body);
-    if (path.endsWith("/state")) saves.push(body);
+    if (path.endsWith("/steps") && body.number) saves.push(body);
     if (path.endsWith("/children") && body.name) calls.push(body);
     return handle(exchange);
   });
   return { ...(await connect({ ...options, endpoints: [url] })), requests, saves, calls };
+}
+
+/** Returns each saved step as its name, its state and its value. */
+export function savedSteps(saves: Json[]): string[] {
+  const steps = saves.flatMap(({ step }) => step ?? []);
+  return steps.map(({ name, state, value = "" }) => `${name} ${state.slice(5).toLowerCase()} ${value}`.trimEnd());
 }
 
 /**

@@ -197,16 +197,16 @@ it("run throws the error of the handler", async (t) => {
 it("a result or saved state that does not fit fails the test", async (t) => {
   const test = start(t);
 
-  for (const result of [new Set([1]), "x".repeat(4_095)])
+  for (const result of [new Set([1]), "x".repeat(262_143)])
     await assert.rejects(
       run(test, () => result),
       ResultError,
     );
   await assert.rejects(
-    run(test, (job) => job.step("large", () => "x".repeat(4_096))),
+    run(test, (job) => job.step("large", () => "x".repeat(262_144))),
     Fail,
   );
-  assert.equal(await run(test, () => "x".repeat(4_094)), "x".repeat(4_094));
+  assert.equal(await run(test, () => "x".repeat(262_142)), "x".repeat(262_142));
 });
 
 it("the handler starts again after each step and cursor", async (t) => {
@@ -354,8 +354,8 @@ it("submissions are rejected as by a real node", async () => {
   ];
   await client.openBatch(batch);
   const jobs = [
-    [Buffer.alloc(65_536), { id: "test-mode" }],
-    [Buffer.alloc(65_536), { id: "test-mode" }],
+    [Buffer.alloc(262_144), { id: "test-mode" }],
+    [Buffer.alloc(262_144), { id: "test-mode" }],
     ["other", { id: "test-mode" }],
     ["я".repeat(32_768), {}],
     [1, { onSuccess: definition.prepare(Buffer.alloc(65_537)) }],
@@ -378,4 +378,36 @@ it("submissions are rejected as by a real node", async () => {
   const recorded = await submit().finally(() => test.stop());
 
   assert.deepEqual(recorded, await submit());
+});
+
+it("a signal is sent early or by the test, or times out", async (t) => {
+  const test = start(t);
+  const review = sched.job("review", {}, async (timeout: "3d" | undefined, job) => {
+    await job.sleep("cool-off", "1h");
+    return job.waitForSignal("approval", { timeout });
+  });
+  const [early, waiting, expired] = [await review.submit("3d"), await review.submit("3d"), await review.submit("3d")];
+  await early.signal("approval", { by: "anna" });
+  await sched.signal("elsewhere", "approval");
+
+  assert.deepEqual(await test.run(early), { by: "anna" });
+  assert.equal(await test.run(review, "3d", { signals: { approval: false } }), false);
+  assert.equal(await test.run(expired, { signals: { approval: PENDING } }), undefined);
+  await assert.rejects(test.run(waiting, { signals: { aproval: 1 } }), SchedTestError);
+  await waiting.signal("approval", "42");
+  await assert.rejects(waiting.signal("approval", 42), { metadata: { cause: "signalled" } });
+  assert.equal(await test.run(waiting), "42");
+  await assert.rejects(expired.signal("approval"), { metadata: { cause: "finished" } });
+  await assert.rejects(test.run(review, undefined, { signals: { approval: PENDING } }), /without a timeout/);
+  assert.deepEqual([test.signals("elsewhere"), test.signals(expired)], [{ approval: true }, {}]);
+});
+
+it("the limits of steps fail the job", async (t) => {
+  const test = start(t);
+  const steps = (count: number, size: number) => async (job: JobContext) => {
+    for (let i = 0; i < count; i++) await job.step(`s${i}`, () => "x".repeat(size));
+  };
+
+  await assert.rejects(run(test, steps(1_001, 0), { resume: false }), /1000 steps/);
+  await assert.rejects(run(test, steps(17, 250_000), { resume: false }), /STEPS_TOO_LARGE/);
 });

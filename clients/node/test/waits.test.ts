@@ -2,7 +2,18 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Fail, type JobAbortedError, type JobContext, type Sched, type SchedError, type StopReason } from "schedclient";
-import { connect, deferred, eventually, ignore, type Json, observe, runJob, SILENT, work } from "./support.js";
+import {
+  connect,
+  deferred,
+  eventually,
+  ignore,
+  type Json,
+  observe,
+  runJob,
+  SILENT,
+  savedSteps,
+  work,
+} from "./support.js";
 
 async function submitCancelled(sched: Sched, ...ids: string[]): Promise<string[]> {
   for (const id of ids) await (await sched.job("slow").submit(undefined, { id, delay: "1h" })).cancel();
@@ -96,12 +107,7 @@ describe("waits", { concurrency: 6 }, () => {
       }),
     );
 
-    const records = ['"started",1', '"waiting",1', '"waiting",1', '"started",2', '"done","x,y"'];
-    const states = saves.slice(1).map(({ state }) => state);
-    assert.deepEqual(
-      states,
-      records.map((record) => `{"steps":[["a",${record}]]}`),
-    );
+    assert.equal(savedSteps(saves).join(), 'a started 1,a waiting 1,a waiting 1,a started 2,a finished "x,y"');
   });
 
   for (const succeeds of [true, false]) {
@@ -114,7 +120,6 @@ describe("waits", { concurrency: 6 }, () => {
       );
 
       assert.deepEqual([state, attempts, saves.filter(({ wait }) => wait).length], ["DEAD", 2, succeeds ? 1 : 2]);
-      assert.ok(saves.every((save) => save.wait || save.without_progress));
     });
   }
 

@@ -34,7 +34,7 @@ export async function runAttempt(
     ...fields,
     ...identity,
     lease: `test.${fencingToken}.1`,
-    saved_state: job.savedState,
+    has_saved: true,
   };
   const requests = new LeaseRecorder(recorder, job);
   recorder.leases.set(lease.lease, requests);

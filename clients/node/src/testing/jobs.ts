@@ -73,7 +73,6 @@ export class RecordedJob implements SubmittedJob {
   parent: RecordedJob | undefined;
   /** For a schedule's run. Without a fire time, its first attempt uses the current time. */
   schedule: { name: string; timeZone: string; fireTimeLocal?: string } | undefined;
-  savedState: string | undefined;
   outcome: WireTarget | undefined;
 
   constructor(

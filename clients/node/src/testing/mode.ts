@@ -1,7 +1,7 @@
 // The test mode's public methods.
 import { inspect } from "node:util";
 import { describeJob, JobDefinition } from "../definition.js";
-import { JobHandle } from "../handle.js";
+import { JobHandle, type JobRef } from "../handle.js";
 import { decodeResult } from "../json.js";
 import type { SubmitOptions } from "../options.js";
 import { Transport } from "../transport.js";
@@ -17,6 +17,7 @@ import {
   time,
   unchanged,
 } from "../validation.js";
+import { jobId } from "../waits.js";
 import { RecordedJob, SchedTestError, type SubmittedBatch, type SubmittedJob } from "./jobs.js";
 import { select } from "./matching.js";
 import { Recorder } from "./recorder.js";
@@ -38,6 +39,8 @@ export type RunOptions = Optional<{
   predecessorResult: unknown;
   /** The outcomes of dependencies and of the targets of waits, by job ID or batch name. `PENDING` is a timeout. */
   outcomes: Readonly<Record<string, unknown>>;
+  /** The values of the signals that arrive when a job waits for them, by name. `PENDING` is a timeout. */
+  signals: Readonly<Record<string, unknown>>;
 }>;
 
 type Expected<T> = unknown extends T
@@ -62,6 +65,7 @@ const RUN: Schema<RunOptions> = {
   fireTime: (value, path) => (Number.isNaN(Date.parse(time(value, path))) ? invalid(path, "a time", value) : value),
   predecessorResult: unchanged,
   outcomes: unchanged,
+  signals: unchanged,
 };
 
 /**
@@ -163,6 +167,12 @@ export class SchedTest {
     throw new SchedTestError(`There is no batch '${name}'. The batches are ${inspect([...batches.keys()])}.`);
   }
 
+  /** Returns the values of the signals that were sent to a job, by name. The job need not be recorded. */
+  signals(id: JobRef): Record<string, unknown> {
+    const { signals } = this.#recorder.journalOf(jobId(id, "The job ID"));
+    return Object.fromEntries([...signals].flatMap(([name, value]) => (value ? [[name, JSON.parse(value)]] : [])));
+  }
+
   /**
    * Replaces a type's handler wherever another job needs its outcome, such as a parent or a dependent. `outcome` is a
    * result, an `Error`, or a function that receives the job and returns either.
@@ -181,7 +191,7 @@ export class SchedTest {
    *
    * Returns the deserialized result, or throws the handler's error, such as `Fail` or `Snooze`. A recorded job
    * continues from its saved state if it is run again. Its children, dependencies, awaited jobs and predecessor get one
-   * attempt each, unless they have finished, or an option or a stub gives their outcome.
+   * attempt each, unless they have finished, or an option or a stub gives their outcome. A sleep ends at once.
    *
    * @throws {ResultError} The result is too large, or is not JSON.
    * @throws {SchedTestError} An outcome is unknown, or the handler has made a call that the test mode cannot answer.
@@ -197,12 +207,13 @@ export class SchedTest {
     if (!this.#isActive) throw new Error("The test mode has been stopped. Await run() before stop().");
     const [job, given] = target instanceof JobDefinition ? newJob(target, second, third) : [this.#find(target), second];
     const options = fields(RUN)(given ?? {}, "options") as RunOptions;
-    const { attempt = 1, resume = true, outcomes = {} } = options;
+    const { attempt = 1, resume = true, outcomes = {}, signals = {} } = options;
     setFireTime(job, options.fireTime);
     const predecessor = Object.hasOwn(given ?? {}, "predecessorResult")
       ? outcomeOf(options.predecessorResult)
       : undefined;
-    const outcome = await new Runner(this.#recorder, this.#stubs, outcomes, resume).run(job, attempt, predecessor);
+    const runner = new Runner(this.#recorder, this.#stubs, outcomes, signals, resume);
+    const outcome = await runner.run(job, attempt, predecessor);
     return decodeResult({ id: job.id, ...outcome });
   }
 

@@ -1,11 +1,20 @@
 // Answers the clients' requests in place of a cluster.
 import { FAILED_PRECONDITION, SchedError } from "../errors.js";
 import type { RequestOptions, Transport } from "../transport.js";
-import type { WireChildrenResponse, WireGroupIdentity, WireJobSpec, WireTarget } from "../wire.js";
+import type {
+  WireChildrenResponse,
+  WireGroupIdentity,
+  WireJobSpec,
+  WireSaveResponse,
+  WireStep,
+  WireSuspension,
+  WireTarget,
+} from "../wire.js";
 import { inherit, type RecordedBatch, RecordedJob, SchedTestError } from "./jobs.js";
 import { isSimilar } from "./matching.js";
 import { checkChild, checkLimits, findExceededLimit, findReusedId } from "./rules.js";
 import { ScheduleRecorder, type ScheduleRequest } from "./schedules.js";
+import { Journal } from "./steps.js";
 
 export const SUCCEEDED = "TARGET_SUCCEEDED";
 
@@ -15,14 +24,13 @@ export interface Targets {
 }
 
 /** A body, or the query of a GET. Each route has only some of the fields. */
-interface Request extends WireGroupIdentity, ScheduleRequest {
+interface Request extends WireGroupIdentity, ScheduleRequest, WireSuspension {
   jobs: WireJobSpec[];
   on_success?: WireJobSpec;
   on_finish?: WireJobSpec;
   pieces: [{ offset: string; data_base64: string }];
-  state: string;
-  wait?: Targets;
-  without_progress?: boolean;
+  step?: WireStep;
+  value: string;
   first_index: string;
 }
 
@@ -35,6 +43,8 @@ export class Recorder {
   readonly unanswered: SchedTestError[] = [];
   /** The job types that were submitted, or that the test has named by their definition. */
   readonly knownTypes = new Set<string>();
+
+  readonly #journals = new Map<string, Journal>();
 
   readonly answer = (transport: Transport, method: string, path: string, body: RequestOptions["body"]): unknown => {
     const [route = "", query] = path.split("?");
@@ -58,6 +68,13 @@ export class Recorder {
     }
 
     batch.jobs.push(job);
+  }
+
+  /** A signal is also recorded for a job that the test has not submitted. */
+  journalOf(id: string): Journal {
+    const journal = this.#journals.get(id) ?? new Journal();
+    this.#journals.set(id, journal);
+    return journal;
   }
 
   finish(job: RecordedJob, outcome: WireTarget): void {
@@ -87,6 +104,11 @@ export class Recorder {
 
     const operation = [method, collection, name && "NAME", verb].filter(Boolean).join(" ");
     if (["GET jobs NAME", "GET jobs NAME watch"].includes(operation)) return this.#describeFinished(name);
+    if (operation === "POST jobs NAME signal") {
+      this.journalOf(name).receive(request.name, request.value, this.jobs.get(name)?.outcome?.status === SUCCEEDED);
+      return {};
+    }
+
     if (operation === "POST batches") return describe(this.#openBatch(transport, request));
     if (operation === "POST batches NAME close") return describe(Object.assign(this.#batch(name), { closed: true }));
     if (operation === "GET batches NAME" && this.batches.has(name) && !request.wait) return describe(this.#batch(name));
@@ -147,6 +169,8 @@ export class Recorder {
 export class LeaseRecorder {
   /** The jobs and batches that have suspended the job. */
   wait: Targets | undefined;
+  /** The wait for a signal that has suspended the job. */
+  signal: { name: string; timeout?: string } | undefined;
   /** The children that have suspended the job. */
   children: RecordedJob[] = [];
   hasProgressed = false;
@@ -159,7 +183,8 @@ export class LeaseRecorder {
   }
 
   answer(operation: string, request: Request): object {
-    if (operation === "POST state") this.#save(request);
+    if (operation === "POST steps") return this.#save(request);
+    if (operation === "GET steps") return { steps: [...this.#recorder.journalOf(this.#job.id).steps.values()] };
     if (operation === "GET awaited") return this.#job.awaited;
     if (operation === "POST children" && request.jobs) return this.#runChildren(request);
     if (operation !== "GET children") return {};
@@ -167,10 +192,25 @@ export class LeaseRecorder {
     return { outcomes: children.map(({ id, outcome }) => ({ job: id, ...outcome })) };
   }
 
-  #save(request: Request): void {
+  #save({ step, wait, sleep, signal }: Request): WireSaveResponse {
     this.#checkRepeatable();
-    [this.#job.savedState, this.wait] = [request.state, request.wait];
-    this.hasProgressed ||= !request.wait && !request.without_progress;
+    if (!step) return {};
+    const [journal, { name }] = [this.#recorder.journalOf(this.#job.id), step];
+    if (signal && journal.signals.has(name)) {
+      const finished: WireStep = { name, state: "STEP_FINISHED", value: journal.signals.get(name) };
+      journal.save(finished);
+      return { step: finished };
+    }
+
+    const hasProgressed = journal.save(step);
+    if (wait || sleep || signal) {
+      journal.suspend(name);
+      [this.wait, this.signal] = [wait, signal && { name, ...signal }];
+      return { suspended: true };
+    }
+
+    this.hasProgressed ||= hasProgressed;
+    return {};
   }
 
   #runChildren({ name, hash_base64: hash, count, jobs, validate_only: onlyValidates }: Request): WireChildrenResponse {

@@ -1,12 +1,14 @@
 // Runs a job to its outcome, together with the jobs whose outcomes it needs.
+import { createHash } from "node:crypto";
 import { MAX_RESULT_BYTES } from "../contract.js";
-import { encodeResult } from "../json.js";
+import { encodeResult, encodeSignal } from "../json.js";
 import type { WireLease, WireTarget } from "../wire.js";
 import { type Ending, runAttempt } from "./attempt.js";
 import { type RecordedJob, SchedTestError } from "./jobs.js";
 import { type Recorder, SUCCEEDED, type Targets } from "./recorder.js";
+import type { Journal } from "./steps.js";
 
-/** The outcome of a job or batch that does not finish, so that a wait for it times out. */
+/** A job or batch that does not finish, or a signal that is never sent, so that a wait for it times out. */
 export const PENDING: unique symbol = Symbol("PENDING");
 
 // A handler that does not get beyond these limits would never finish in a test.
@@ -21,13 +23,23 @@ export class Runner {
   readonly #recorder: Recorder;
   readonly #stubs: ReadonlyMap<string, unknown>;
   readonly #outcomes: ReadonlyMap<string, WireTarget>;
+  readonly #signals: ReadonlyMap<string, string | undefined>;
   readonly #resumes: boolean;
   readonly #running = new Set<RecordedJob>();
 
-  constructor(recorder: Recorder, stubs: ReadonlyMap<string, unknown>, outcomes: object, resumes: boolean) {
+  constructor(
+    recorder: Recorder,
+    stubs: ReadonlyMap<string, unknown>,
+    outcomes: object,
+    signals: object,
+    resumes: boolean,
+  ) {
     this.#recorder = recorder;
     this.#stubs = stubs;
     this.#outcomes = new Map(Object.entries(outcomes).map(([name, each]) => [name, outcomeOf(each)]));
+    this.#signals = new Map(
+      Object.entries(signals).map(([name, each]) => [name, each === PENDING ? undefined : encodeSignal(each)]),
+    );
     this.#resumes = resumes;
   }
 
@@ -50,7 +62,7 @@ export class Runner {
     const fields = { attempt, ...(await this.#prepare(job, predecessor)) };
     const [starts, { unanswered }] = [new Map<string, number>(), this.#recorder];
     for (;;) {
-      countStart(job, starts);
+      countStart(job, this.#recorder.journalOf(job.id), starts);
       const count = unanswered.length;
       const ending = await runAttempt(this.#recorder, job, fields, this.#resumes);
 
@@ -62,11 +74,26 @@ export class Runner {
       }
 
       for (const child of ending.requests.children) await this.#finish(child);
+      if (ending.requests.signal) this.#endWait(job, ending.requests.signal);
       if (ending.requests.wait) {
         job.awaited.targets = await this.#targets(ending.requests.wait);
         job.awaited.timed_out = job.awaited.targets.some(({ status }) => status === UNFINISHED);
       }
     }
+  }
+
+  #endWait(job: RecordedJob, { name, timeout }: { name: string; timeout?: string }): void {
+    const [journal, value] = [this.#recorder.journalOf(job.id), this.#signals.get(name)];
+    if (!this.#signals.has(name)) {
+      throw new SchedTestError(
+        `${job} waits for the signal '${name}'. Send it before run(), or pass run() its value in 'signals', or ` +
+          `PENDING for its timeout. The job has received [${[...journal.signals.keys()]}].`,
+      );
+    }
+
+    if (value !== undefined) journal.receive(name, value);
+    else if (timeout) journal.signals.set(name, undefined);
+    else throw new SchedTestError(`The signal '${name}' cannot stay PENDING, because ${job} waits without a timeout.`);
   }
 
   // Finishes the job's dependencies and predecessor, and returns the lease's fields for the predecessor.
@@ -163,14 +190,15 @@ function success(result: string | null): WireTarget {
   return { status: SUCCEEDED, result: result ?? undefined, result_truncated: isTruncated };
 }
 
-function countStart(job: RecordedJob, starts: Map<string, number>): void {
-  const state = `${job.groups.size} ${job.savedState}`;
+function countStart(job: RecordedJob, journal: Journal, starts: Map<string, number>): void {
+  const steps = [...journal.steps.values()].map((step) => JSON.stringify(step));
+  const state = createHash("sha256").update(`${job.groups.size} ${steps}`).digest("base64");
   const count = (starts.get(state) ?? 0) + 1;
   if (count > MAX_STARTS_FROM_ONE_STATE || starts.set(state, count).size > MAX_STARTS) {
     throw new SchedTestError(
-      `${job} has not finished after ${[...starts.values()].reduce((sum, each) => sum + each)} starts. Its saved ` +
-        `state is ${job.savedState}. A step must continue from its cursor. If the job just has this many saves, pass ` +
-        "resume: false.",
+      `${job} has not finished after ${[...starts.values()].reduce((sum, each) => sum + each)} starts. Its last step ` +
+        `is ${steps.at(-1)?.slice(0, 200)}. A step must continue from its cursor. If the job just has this many ` +
+        "saves, pass resume: false.",
     );
   }
 }

@@ -1,5 +1,5 @@
 import { format } from "node:util";
-import { MAX_PROGRESS_NOTE_CHARS } from "../contract.js";
+import { MAX_PROGRESS_NOTE_CHARS, MAX_RESULT_BYTES } from "../contract.js";
 import { childSpecs } from "../definition.js";
 import {
   describeError,
@@ -24,7 +24,7 @@ import type { AckBatcher } from "./ack-batcher.js";
 import { AttemptScope } from "./attempt-scope.js";
 import { GroupRunner } from "./children.js";
 import { Cleanups } from "./cleanups.js";
-import type { Handler, JobContext } from "./context.js";
+import type { Handler, JobContext, SignalOptions } from "./context.js";
 import type { DeadlockDetector } from "./deadlock-detector.js";
 import { CallGuard } from "./guard.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
@@ -35,7 +35,7 @@ import type { WorkerServices } from "./settings.js";
 import { StepRunner } from "./steps.js";
 import { probeThreadPool } from "./thread-pool.js";
 
-// More than the cluster stores of a result or an error, so that it still detects the truncation.
+// More than the cluster stores of an error.
 const ACK_BYTES = 16_384;
 
 // A heartbeat reports a run timeout as a cancellation, and the cluster's timer starts slightly before the worker's.
@@ -200,7 +200,7 @@ export class Attempt {
       const run = () => guard.supervise(() => runWithMiddleware(middleware, job, call)).finally(() => cleanups.close());
       const traced = () => traceRun(this.#job, this.#queue, run, () => this.#requests.isSuspended);
       const result = encodeResult(await deadlockDetector.observe(job, traced));
-      return { success: result && truncate(result) };
+      return { success: result && this.#limit(result) };
     } catch (error) {
       const failure = findChildFailure(error);
       if (failure) {
@@ -234,10 +234,28 @@ export class Attempt {
     }
   }
 
+  // Leaves an oversized result just long enough for the cluster to mark it as truncated.
+  #limit(result: string): string {
+    const bytes = Buffer.byteLength(result);
+    if (bytes > MAX_RESULT_BYTES) {
+      this.#services.logger.warn(
+        `The result of job '${this.#job.id}' has ${bytes} bytes, but the limit is ${MAX_RESULT_BYTES}, so it cannot ` +
+          "be read. Return a reference.",
+      );
+    }
+
+    return truncate(result, MAX_RESULT_BYTES + 1);
+  }
+
   #context(guard: CallGuard): JobContext {
     const [job, requests, { logger }] = [this.#job, this.#requests, this.#services];
     const steps = new StepRunner(job, requests, guard, logger);
-    const group = (name: string, specs: WireChildSpec[]) => new GroupRunner(requests, guard, logger, name, specs);
+    const runGroup = async (name: string, specs: WireChildSpec[], withOutcomes: boolean) => {
+      const group = new GroupRunner(requests, guard, logger, name, specs);
+      const outcomes = await group.outcomes();
+      if (outcomes.some(({ succeeded }) => !succeeded)) steps.saved.askBeforeNextStep();
+      return (withOutcomes ? outcomes : group.results()) as never[];
+    };
     const members: Omit<JobContext, "cursor"> = {
       id: job.id,
       type: job.type,
@@ -271,10 +289,12 @@ export class Attempt {
         return saved;
       },
       waitFor: (targets) => guard.mustBeAwaited("waitFor()", steps.waitFor(targets)),
-      runChildren: (name, ...children) =>
-        guard.run(name, () => group(name, childSpecs(...children)).results()) as Promise<never[]>,
+      sleep: (name, duration) => guard.run(name, () => steps.sleep(name, duration)),
+      waitForSignal: (name: string, options?: SignalOptions) =>
+        guard.run(name, () => steps.waitForSignal(name, options)) as Promise<never>,
+      runChildren: (name, ...children) => guard.run(name, () => runGroup(name, childSpecs(...children), false)),
       runChildrenWithOutcomes: (name, ...children) =>
-        guard.run(name, () => group(name, childSpecs(...children)).outcomes()) as Promise<never[]>,
+        guard.run(name, () => runGroup(name, childSpecs(...children), true)),
     };
     return Object.assign(new Context(steps), members);
   }
@@ -320,6 +340,6 @@ function scheduleOf({ schedule, scheduled_fire_time_local: local, time_zone: tim
 }
 
 // The round trip through UTF-8 also replaces unpaired surrogates, which the cluster would reject.
-function truncate(value: string): string {
-  return Buffer.from(value).toString("utf8", 0, ACK_BYTES);
+function truncate(value: string, maxBytes = ACK_BYTES): string {
+  return Buffer.from(value).toString("utf8", 0, maxBytes);
 }

@@ -62,8 +62,9 @@ export class GroupRunner {
     return [...this.#outcomes];
   }
 
-  async results(): Promise<unknown[]> {
-    const outcomes = await this.outcomes();
+  /** Returns the results of the outcomes, and throws if any child has failed. */
+  results(): unknown[] {
+    const outcomes = this.#outcomes;
     if (outcomes.some(({ succeeded }) => !succeeded)) throw this.#failure();
     return outcomes.map((outcome) => outcome.result());
   }

@@ -10,9 +10,14 @@ export type WaitForOptions = WaitTargets &
     timeout: Duration;
   }>;
 
+export type SignalOptions = Optional<{
+  /** When the job continues without the signal: at least 1 s after the first call. Default: never. */
+  timeout: Duration;
+}>;
+
 /**
- * Runs a job. The returned value is the job's result: JSON of up to 4 KiB. A handler that throws is retried, unless
- * it throws `Fail`, `Snooze` or `RateLimited`.
+ * Runs a job. The returned value is the job's result: JSON of up to 256 KiB. A handler that throws is retried,
+ * unless it throws `Fail`, `Snooze` or `RateLimited`.
  */
 export type Handler<Payload, Result> = (payload: Payload, job: JobContext) => Result | PromiseLike<Result>;
 
@@ -57,7 +62,7 @@ export interface JobContext {
    * Returns the result of the job that this job follows. Pass its definition to get a typed result.
    *
    * @throws {JobFailedError} That job did not succeed.
-   * @throws {ResultError} The result exceeds 4 KiB or is not JSON.
+   * @throws {ResultError} The result exceeds 256 KiB or is not JSON.
    */
   predecessorResult<Result = unknown>(definition?: JobDefinition<never, Result>): Result;
   /** Fetches the outcomes and results of the jobs and then the batches in the option `after`. */
@@ -67,13 +72,30 @@ export interface JobContext {
    * passes through JSON the first time too, so a `Date` becomes a string.
    *
    * The handler runs from its start on every attempt, so put each side effect in a step. Await each step before the
-   * next, and give it its own name of up to 128 characters. The names and values of all steps share 4 KiB. A mistake in
-   * this fails the job permanently, even if the handler catches the `Fail`. See docs/develop/resumable-jobs.md.
+   * next, and give it its own name of up to 128 characters. A job can have 1,000 steps, with 256 KiB per value and
+   * 4 MiB in total. A mistake in this fails the job permanently, even if the handler catches the `Fail`. See
+   * docs/develop/resumable-jobs.md.
    *
    * If the handler should stop, also because the worker is shutting down, the attempt ends and the promise never
    * settles. So neither `catch` nor `finally` runs: see `onAttemptEnd`.
    */
   step<Value>(name: string, action: () => Value): Promise<Serialized<Awaited<Value>>>;
+  /**
+   * A step that suspends the job for at least 1 s, without using a slot or an attempt. A number is in milliseconds.
+   *
+   * The first call fixes the end of the sleep, ends the attempt and never settles. The handler then runs again from its
+   * start, and the call resolves. Call it directly in the handler, not inside a step.
+   */
+  sleep(name: string, duration: Duration): Promise<void>;
+  /**
+   * A step that returns the value of the signal with this name. It is not checked against `Value`.
+   *
+   * Unless the job has received the signal, the call ends the attempt and never settles, and the job waits without a
+   * slot or an attempt. The handler then runs again from its start. Call it directly in the handler, not inside a step.
+   */
+  waitForSignal<Value = unknown>(name: string, options?: { timeout?: undefined }): Promise<Value>;
+  /** Like the form without a timeout, but returns undefined after the timeout. */
+  waitForSignal<Value = unknown>(name: string, options: SignalOptions): Promise<Value | undefined>;
   /** The value that the running step saved last, or undefined. Reading it outside a step fails the job permanently. */
   readonly cursor: unknown;
   /** Saves a JSON value as the running step's `cursor`, and resolves when it is stored durably. Stops like `step`. */

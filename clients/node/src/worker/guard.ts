@@ -173,8 +173,9 @@ export class CallGuard {
 
     if (this.#running !== undefined) {
       this.fail(
-        `'${name}' started while '${this.#running}' was running. Steps and groups of children run one at a time: ` +
-          "await each before the next, and do not nest them. For parallel work, use runChildren().",
+        `'${name}' started while '${this.#running}' was running. Steps, sleeps, waits for signals and groups of ` +
+          "children run one at a time: await each before the next, and call it directly in the handler, not inside " +
+          "a step. For parallel work, use runChildren().",
       );
     }
 

@@ -2,18 +2,13 @@ import { Deadline } from "../deadline.js";
 import { hasReason, JobAbortedError, SchedError, type StopReason, Suspended } from "../errors.js";
 import type { BodySource } from "../splitting.js";
 import type { Transport } from "../transport.js";
-import type { WireChildrenResponse, WireLease } from "../wire.js";
+import type { WireChildrenResponse, WireLease, WireSaveResponse } from "../wire.js";
 import { LOST } from "./lease.js";
 
 // The transport also retries an exceeded quota. This limits how long the handler waits for that error.
 const RETRY_MS = 1_000;
 
 const REPORT_MS = 5_000;
-
-interface SaveResponse {
-  cancelling?: boolean;
-  waits_for_capacity?: boolean;
-}
 
 /** What the requests need from their attempt. */
 export interface RequestingAttempt {
@@ -65,15 +60,12 @@ export class LeaseRequests {
     if (this.#attempt.isWorkerStopping()) this.#attempt.abort("WORKER_STOPPING");
   }
 
-  /** Throws `Suspended` if the job has to wait for capacity. */
-  async save(request: object): Promise<void> {
+  /** Throws `Suspended` if the job has to wait, as the request asks or for capacity. */
+  async saveStep(request: object): Promise<WireSaveResponse> {
     const body = { ...request, number: ++this.#saveNumber };
-    const { cancelling } = await this.#change<SaveResponse>("state", body, (response) => response.waits_for_capacity);
-    if (cancelling) this.#attempt.abort("CANCELLED");
-  }
-
-  suspend(request: object): Promise<never> {
-    return this.#change<never>("state", { ...request, number: ++this.#saveNumber }, () => true);
+    const response = await this.#change<WireSaveResponse>("steps", body, ({ suspended }) => suspended);
+    if (response.cancelling) this.#attempt.abort("CANCELLED");
+    return response;
   }
 
   /** Throws `Suspended` if the job has to wait for its children or for capacity. */

@@ -4,11 +4,9 @@ import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promi
 import { MAX_JOBS_PER_POLL } from "../contract.js";
 import { Deadline } from "../deadline.js";
 import { messageOf, SchedError, type StopReason, UNAVAILABLE } from "../errors.js";
-import { parseOr } from "../json.js";
 import { backOff } from "../transport.js";
 import type { WireLease } from "../wire.js";
 import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
-import { keepStateText } from "./step-state.js";
 
 // A stopping worker lets its poll finish, so that no job is left in transit. This bounds the delay.
 const WAIT_MS = 2_000;
@@ -94,13 +92,13 @@ export class Poller {
       wait: `${WAIT_MS}ms`,
       session_ttl: `${settings.sessionTtlMs}ms`,
       held_leases: [...this.#running.keys(), ...this.#expiringLeases],
-      capabilities: ["saved_state"],
+      capabilities: ["saved_state", "steps"],
     };
     const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
     const deadline = Deadline.forRetries(RETRY_MS);
 
     // A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
-    const options = { body, waitMs: WAIT_MS, deadline, alwaysRetry: true, prefersLeader: true, parse: parsePoll };
+    const options = { body, waitMs: WAIT_MS, deadline, alwaysRetry: true, prefersLeader: true };
     return transport.request("POST", path, options);
   }
 
@@ -148,12 +146,6 @@ export class Poller {
       this.#onSlotFreed = resolve;
     });
   }
-}
-
-function parsePoll(json: string): unknown {
-  const response = parseOr(json, undefined) as Partial<PollResponse> | undefined;
-  keepStateText(response?.jobs ?? [], json);
-  return response;
 }
 
 // The wall clock can be set back, and the monotonic clock stops while the machine is suspended.

@@ -1,18 +1,16 @@
-import { hasReason, messageOf } from "../errors.js";
-import { encodeCursor, encodeStepValue } from "../json.js";
+import { messageOf, Suspended } from "../errors.js";
+import { decodeText, encodeCursor, encodeStepValue } from "../json.js";
 import type { Logger } from "../logger.js";
 import { duration, fields, type Schema } from "../validation.js";
 import { awaitedTargetOf, WAIT_TARGETS, type WaitOutcome } from "../waits.js";
-import type { WireAwaited, WireLease } from "../wire.js";
-import type { WaitForOptions } from "./context.js";
+import type { WireAwaited, WireLease, WireSuspension } from "../wire.js";
+import type { SignalOptions, WaitForOptions } from "./context.js";
 import type { CallGuard } from "./guard.js";
 import type { LeaseRequests } from "./lease-requests.js";
-import { decodeSteps, encodeSteps, MAX_STATE_BYTES, type StepRecord, type StepRecords } from "./step-state.js";
-
-// No marker of a lost value is longer.
-const LARGEST_MARKER: StepRecord = { status: "lost", data: "9".repeat(10) };
+import { MAX_STEPS, MAX_VALUE_BYTES, SavedSteps } from "./saved-steps.js";
 
 const waitForOptions = fields({ ...WAIT_TARGETS, timeout: duration } satisfies Schema<WaitForOptions>);
+const signalOptions = fields({ timeout: duration } satisfies Schema<SignalOptions>);
 
 interface RunningStep {
   name: string;
@@ -21,46 +19,47 @@ interface RunningStep {
   outcome?: WaitOutcome | undefined;
 }
 
-/** Runs the steps of one attempt. */
+/** Runs the steps of one attempt. The methods that take a name need a step that the guard has admitted. */
 export class StepRunner {
-  readonly #job: WireLease;
+  readonly saved: SavedSteps;
   readonly #lease: LeaseRequests;
   readonly #guard: CallGuard;
   readonly #logger: Logger;
   readonly #reached = new Set<string>();
-  #saved: StepRecords | undefined;
   #step: RunningStep | undefined;
   #hasWarned = false;
 
   constructor(job: WireLease, lease: LeaseRequests, guard: CallGuard, logger: Logger) {
-    this.#job = job;
+    this.saved = new SavedSteps(job, lease, guard);
     this.#lease = lease;
     this.#guard = guard;
     this.#logger = logger;
   }
 
-  /** Takes a step that the guard has admitted. */
   async run(name: string, action: () => unknown): Promise<unknown> {
     if (typeof action !== "function") {
       this.#guard.fail(`Step '${name}' needs a function. Pass the function without calling it: () => work().`);
     }
 
-    try {
-      this.#saved ??= decodeSteps(this.#job);
-    } catch (error) {
-      this.#guard.waitForAnotherBuild(messageOf(error));
-    }
-
-    if (this.#mustRun(name)) {
-      // A job that cannot save, or must wait for capacity, finds out before its first step has had any effect.
-      if (!this.#saved) await this.#save(new Map(), "", { isProgress: false });
-      this.#guard.checkAtSafePoint();
+    if (await this.#mustRun(name)) {
       const step = { name, isInWait: false };
       await this.#finish(step, await this.#runInside(step, action));
     }
 
     this.#guard.finish(name);
     return this.#dataOf(name);
+  }
+
+  async sleep(name: string, length: unknown): Promise<void> {
+    await this.#suspendUnlessFinished(name, { sleep: duration(length, "The duration of sleep()") });
+  }
+
+  async waitForSignal(name: string, options: SignalOptions = {}): Promise<unknown> {
+    await this.#suspendUnlessFinished(name, { signal: signalOptions(options, "options") });
+
+    // The HTTP API stores a bare string as its text.
+    const { value, value_base64: base64 } = this.saved.get(name);
+    return decodeText(value || undefined, base64);
   }
 
   get cursor(): unknown {
@@ -70,19 +69,12 @@ export class StepRunner {
   async saveCursor(cursor: unknown): Promise<void> {
     const step = this.#runningStep("saveCursor()");
     const { name, outcome } = step;
-    const old = this.#saved?.get(name);
-    const data = this.#encodeCursor(name, cursor);
-    const records = this.#with(name, { status: old?.status === "waiting" && !outcome ? "waiting" : "started", data });
-    if (sizeOf(records) > MAX_STATE_BYTES) {
-      this.#guard.fail(
-        `The cursor of step '${name}' does not fit: the saved state would have ${sizeOf(records)} bytes, but the ` +
-          `limit is ${MAX_STATE_BYTES}. Save a position, such as an ID, instead of the data.`,
-      );
-    }
-
-    await this.#save(records, name, { isProgress: data !== old?.data });
+    const value = this.#encode(() => encodeCursor(cursor), `The cursor of step '${name}'`, "Save only a position.");
+    const isWaiting = this.saved.get(name).state === "STEP_WAITING" && !outcome;
+    await this.saved.save({ name, state: isWaiting ? "STEP_WAITING" : "STEP_STARTED", value });
     if (outcome) step.outcome = undefined;
     this.#guard.checkAtSafePoint();
+    await this.saved.prepare(name);
   }
 
   async waitFor(options: WaitForOptions): Promise<WaitOutcome> {
@@ -96,9 +88,13 @@ export class StepRunner {
     step.isInWait = true;
     try {
       this.#guard.check();
-      const isResumed = this.#saved?.get(step.name)?.status === "waiting";
-      const awaited = isResumed ? await this.#lease.read<WireAwaited>("awaited") : {};
-      if (!awaited.targets?.length) return await this.#suspend(step.name, wait);
+      const saved = this.saved.get(step.name);
+      const awaited = saved.state === "STEP_WAITING" ? await this.#lease.read<WireAwaited>("awaited") : {};
+      if (!awaited.targets?.length) {
+        await this.saved.save({ ...saved, state: "STEP_WAITING" }, { wait });
+        throw new Suspended();
+      }
+
       step.outcome = this.#match(step.name, awaited, wait.jobs, wait.batches);
       return step.outcome;
     } finally {
@@ -106,28 +102,40 @@ export class StepRunner {
     }
   }
 
-  #mustRun(name: string): boolean {
+  async #suspendUnlessFinished(name: string, suspension: WireSuspension): Promise<void> {
+    if (await this.#mustRun(name)) {
+      await this.saved.save({ name, state: suspension.sleep ? "STEP_FINISHED" : "STEP_WAITING" }, suspension);
+      this.#guard.check();
+    }
+
+    this.#guard.finish(name);
+  }
+
+  async #mustRun(name: string): Promise<boolean> {
+    await this.saved.prepare(name);
     this.#reached.add(name);
-    const record = this.#saved?.get(name);
-    if (record?.status === "done") return false;
-    if (record?.status === "lost") this.#failForLostValue(name, record);
-    if (sizeOf(this.#with(name, LARGEST_MARKER)) > MAX_STATE_BYTES) {
+    if (this.saved.get(name).state === "STEP_FINISHED") return false;
+    if (!this.saved.records.has(name)) this.#checkNewStep(name);
+    this.#guard.checkAtSafePoint();
+    return true;
+  }
+
+  #checkNewStep(name: string): void {
+    if (this.saved.records.size >= MAX_STEPS) {
       this.#guard.fail(
-        `Step '${name}' cannot run, because ${this.#saved?.size} steps have filled the saved state of ` +
-          `${MAX_STATE_BYTES} bytes. Return smaller values, or replace a loop of steps by a cursor or children.`,
+        `Step '${name}' cannot run, because the job has reached the limit of ${MAX_STEPS} steps. Replace a loop of ` +
+          "steps by a cursor or children.",
       );
     }
 
-    const skipped = [...(this.#saved?.keys() ?? [])].filter((each) => !this.#reached.has(each));
-    if (!record && skipped.length > 0 && !this.#hasWarned) {
+    const skipped = [...this.saved.records.keys()].filter((each) => !this.#reached.has(each));
+    if (skipped.length > 0 && !this.#hasWarned) {
       this.#hasWarned = true;
       this.#logger.warn(
-        `Job '${this.#job.id}' runs the new step '${name}' before its stored steps '${skipped.join("', '")}'. ` +
+        `Job '${this.#lease.jobId}' runs the new step '${name}' before its stored steps '${skipped.join("', '")}'. ` +
           "A renamed step repeats its work.",
       );
     }
-
-    return true;
   }
 
   async #runInside(step: RunningStep, action: () => unknown): Promise<unknown> {
@@ -139,8 +147,7 @@ export class StepRunner {
 
       // An outcome never changes, so every retry would fail in the same way unless it waits again.
       if (isUnsuccessful(step.outcome) && !this.#lease.signal.aborted) {
-        const records = this.#with(step.name, { ...this.#saved?.get(step.name), status: "started" });
-        await this.#save(records, step.name, { isProgress: false }).catch(() => {});
+        await this.saved.save({ ...this.saved.get(step.name), state: "STEP_STARTED" }).catch(() => {});
       }
 
       throw error;
@@ -157,53 +164,25 @@ export class StepRunner {
       this.#guard.fail(`Step '${name}' returned a WaitOutcome. Return what you need, such as a result.`);
     }
 
-    let data: string | undefined;
-    try {
-      data = encodeStepValue(value);
-    } catch (error) {
-      return this.#loseValue(name, { status: "lost" }, messageOf(error));
-    }
-
-    const records = this.#with(name, { status: "done", data });
-    if (sizeOf(records) > MAX_STATE_BYTES) {
-      return this.#loseValue(name, { status: "lost", data: `${Buffer.byteLength(data ?? "")}` });
-    }
-
-    await this.#save(records, name);
+    const fix =
+      "Return plain JSON, or a reference to data that is stored elsewhere. " +
+      `Then run \`schedctl job requeue ${this.#lease.jobId}\`, which repeats only this step.`;
+    const json = this.#encode(() => encodeStepValue(value), `Step '${name}' has run, but its value`, fix);
+    await this.saved.save({ name, state: "STEP_FINISHED", value: json });
     this.#guard.checkAtSafePoint();
   }
 
-  async #loseValue(name: string, record: StepRecord, cause?: string): Promise<never> {
-    await this.#save(this.#with(name, record), name);
-    this.#failForLostValue(name, record, cause);
-  }
-
-  #failForLostValue(name: string, { data: size }: StepRecord, cause = ""): never {
-    const problem = size
-      ? `of ${size} bytes does not fit: all steps share ${MAX_STATE_BYTES} bytes. Store the data elsewhere, and ` +
-        "return a reference to it"
-      : "cannot be serialized. Return plain JSON";
-    const fix = `Then run \`schedctl job requeue ${this.#job.id} --start-over\`, which repeats all steps.`;
-    this.#guard.fail(`Step '${name}' has run, but its value ${problem}. ${fix} ${cause}`.trimEnd());
-  }
-
-  #encodeCursor(name: string, cursor: unknown): string | undefined {
+  #encode(encode: () => string | undefined, subject: string, fix: string): string | undefined {
+    let json: string | undefined;
     try {
-      return encodeCursor(cursor);
+      json = encode();
     } catch (error) {
-      this.#guard.fail(`The cursor of step '${name}' cannot be stored. ${messageOf(error)}`);
-    }
-  }
-
-  #suspend(name: string, wait: object): Promise<never> {
-    // The cluster keeps only the last suspension, so any other waiting step has to wait again.
-    const records = new Map(this.#saved);
-    for (const [other, { status, data }] of records) {
-      if (status === "waiting") records.set(other, { status: "started", data });
+      this.#guard.fail(`${subject} cannot be serialized. ${fix} ${messageOf(error)}`);
     }
 
-    records.set(name, { ...records.get(name), status: "waiting" });
-    return this.#lease.suspend({ state: encodeSteps(records), step: name, wait });
+    const bytes = Buffer.byteLength(json ?? "");
+    if (bytes <= MAX_VALUE_BYTES) return json;
+    this.#guard.fail(`${subject} has ${bytes} bytes, and the limit is ${MAX_VALUE_BYTES}. ${fix}`);
   }
 
   // Returns the outcome in the order of the targets.
@@ -224,34 +203,20 @@ export class StepRunner {
     return { targets, timedOut: awaited.timed_out ?? false };
   }
 
-  async #save(records: StepRecords, step: string, { isProgress = true } = {}): Promise<void> {
-    try {
-      await this.#lease.save({ state: encodeSteps(records), step, without_progress: !isProgress });
-    } catch (error) {
-      if (hasReason(error, "INVALID_STATE")) this.#guard.fail(`The job cannot have steps. ${error.message}`);
-      this.#guard.end(error);
-    }
-
-    this.#saved = records;
-  }
-
   #runningStep(member: string): RunningStep {
     const fix = "Use it in the function of job.step().";
     return this.#step ?? this.#guard.fail(`${member} is available only inside a step. ${fix}`);
   }
 
-  #with(name: string, record: StepRecord): StepRecords {
-    return new Map(this.#saved).set(name, record);
-  }
-
   #dataOf(name: string): unknown {
-    const data = this.#saved?.get(name)?.data;
-    return data && JSON.parse(data);
+    const { value, value_base64: base64 } = this.saved.get(name);
+    const json = base64 ? Buffer.from(base64, "base64").toString() : value;
+    try {
+      return json ? JSON.parse(json) : undefined;
+    } catch (error) {
+      this.#guard.waitForAnotherBuild(`This build cannot read what '${name}' has stored. ${messageOf(error)}`);
+    }
   }
-}
-
-function sizeOf(records: StepRecords): number {
-  return Buffer.byteLength(encodeSteps(records));
 }
 
 function isUnsuccessful(outcome: WaitOutcome | undefined): boolean {
