@@ -29,6 +29,8 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
 
     public Dictionary<string, string> Variables { get; init; } = [];
 
+    public string Text { get; init; } = "";
+
     public string Cron { get; init; } = "";
 
     public string? Key { get; init; }
@@ -96,6 +98,7 @@ internal sealed class Driver(
             "order" => typeof(Order),
             "backfill" => typeof(Backfill),
             "versioned" => typeof(Versioned),
+            "review" => typeof(Review),
             "group" => typeof(Group),
             "document" => typeof(Document),
             "tuned" => typeof(Tuned),
@@ -136,6 +139,7 @@ internal sealed class Driver(
         "wait" => Describe(await _handles[request.Id].WaitAsync()),
         "watch" => await WatchAsync(request.Id),
         "cancel" => await DoneAsync(jobs.CancelAsync(request.Id)),
+        "signal" => await DoneAsync(jobs.SignalAsync(request.Id, request.Name, new Approval(request.Text), default)),
         "cancelByKey" => await DoneAsync(jobs.CancelByUniqueKeyAsync(request.Name)),
         "reschedule" => await DoneAsync(jobs.RescheduleAsync(request.Id, Parse(request.Delay))),
         "batch" => await BatchAsync(request),

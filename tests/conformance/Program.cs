@@ -34,6 +34,7 @@ var catalog = database is not null ? new JobCatalog().Add<ScriptedHandler, Scrip
     .Add<StepHandlers, Order, Reply>()
     .Add<StepHandlers, Backfill, Reply>()
     .Add<StepHandlers, Versioned, Reply>()
+    .Add<ReviewHandler, Review, Reply>()
     .Add<ParentHandlers, Parent, Reply>()
     .Add<ParentHandlers, Group, Reply>()
     .Add<ParentHandlers, Document, Reply>()

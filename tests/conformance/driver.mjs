@@ -261,6 +261,13 @@ const definitions = {
 
     return begin(job, 0);
   }),
+  review: sched.job("review", { queue }, async ({ text }, job) => {
+    const draft = await job.step("draft", () => `${CLIENT} ${text}`);
+    await job.sleep("cool-off", "1s");
+    const { approvedBy } = await job.waitForSignal("approval");
+    const veto = await job.waitForSignal("veto", { timeout: "1s" });
+    return { value: veto === undefined ? 0 : 1, client: CLIENT, trace: `${draft} ${approvedBy}` };
+  }),
   parent: sched.job("parent", { queue }, async ({ count, depth }, job) => {
     const reply = begin(job, 0);
     const payloads = Array.from({ length: count }, (_, a) => (depth ? { count, depth: depth - 1 } : { a, b: 1 }));
@@ -384,6 +391,7 @@ const operations = {
     return describe(last);
   },
   cancel: async ({ id }) => void (await handles.get(id).cancel()),
+  signal: ({ id, name, text }) => sched.signal(id, name, { approvedBy: text }),
   cancelByKey: async ({ name }) => void (await sched.cancelByUniqueKey(name)),
   reschedule: async ({ id, delay }) => void (await handles.get(id).reschedule({ delay })),
   async batch({ name, jobs, job }) {

@@ -223,6 +223,21 @@ def versioned() -> Reply:
     return begin(0)
 
 
+@dataclass
+class Approval:
+    approved_by: str
+
+
+@sched.job(queue=CLIENT)
+def review(text: str) -> Reply:
+    job = current_job()
+    draft = job.step("draft", lambda: f"{CLIENT} {text}")
+    job.sleep("cool-off", "1s")
+    approval = job.wait_for_signal("approval", type=Approval)
+    veto = job.wait_for_signal("veto", timeout="1s", type=Approval)
+    return Reply(0 if veto is None else 1, CLIENT, f"{draft} {approval.approved_by}")
+
+
 def report(reply, values):
     write(f"results {current_job().id} {','.join(map(str, values))}")
     reply.value = sum(each for each in values if isinstance(each, int))
@@ -388,7 +403,7 @@ def scripted(behaviors: list[dict], stages: list[dict] | None = None) -> str:
 
 
 sched.schedule("python-tick", tick.prepare(), cron="0 4 1 1 *", time_zone="Europe/Berlin")
-RESUMABLE = (export, order, backfill, versioned, group, document)
+RESUMABLE = (export, order, backfill, versioned, review, group, document)
 PLAIN = (add, twice, hold, hang, flaky, remember, stray, gated, limited, tuned)
 DEFINITIONS = {each.type: each for each in (*PLAIN, *RESUMABLE)}
 
@@ -480,6 +495,8 @@ async def run(request):
             return await watch(id)
         case {"op": "cancel", "id": id}:
             await handles[id].cancel()
+        case {"op": "signal", "id": id, "name": name, "text": text}:
+            await sched.signal(id, name, Approval(text))
         case {"op": "cancelByKey", "name": name}:
             await sched.cancel_by_unique_key(name)
         case {"op": "reschedule", "id": id, "delay": delay}:
