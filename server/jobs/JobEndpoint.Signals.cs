@@ -38,8 +38,9 @@ internal sealed partial class JobEndpoint
                 code = (await node.ProposeAsync(caller, signal)).Result.Code;
             }
 
-            ThrowIf(ResumeErrors.FromSignalResult(code, request.Id, request.Name)
-                ?? node.CreateNamespaceErrors(ns).FromResultCode(code, request.Id, queue: ""));
+            ThrowIf(code == ResultCode.AlreadyFinished
+                ? ResumeErrors.SignalAfterEnd(request.Id)
+                : node.CreateNamespaceErrors(ns).FromResultCode(code, request.Id, queue: ""));
             return new SignalJobResponse { Duplicate = code == ResultCode.Duplicate };
         });
     }

@@ -40,26 +40,20 @@ internal static class ResumeErrors
             "steps",
             $"A job can have {Limits.MaxStepsPerJob:N0} steps, and their values 4 MiB together. Store large data "
                 + "elsewhere and return a reference, or use a cursor or children. Then requeue the job."),
-        _ => null,
-    };
-
-    /// <summary>Returns null for a code that is not particular to signals.</summary>
-    public static ApiError? FromSignalResult(ResultCode code, string id, string name) => code switch
-    {
         ResultCode.AlreadySignalled => SignalTooLate(
-            id, "signalled", $"Job '{id}' has already received the signal '{name}' with another value, which counts."),
+            what, "signalled", $"Job '{what}' has already received this signal with another value, which counts."),
         ResultCode.SignalTimedOut => SignalTooLate(
-            id, "timed_out", $"Job '{id}' has gone on without the signal '{name}', because its wait timed out."),
-        ResultCode.AlreadyFinished => SignalTooLate(
-            id, "finished",
-            $"Job '{id}' has finished or was cancelled, and has not taken this signal '{name}' in the last hour."),
+            what, "timed_out", $"Job '{what}' has gone on without this signal, because its wait timed out."),
         ResultCode.TooManySignals => new(
             StatusCode.FailedPrecondition, ErrorReason.TooManySignals,
-            $"Job '{id}' cannot keep the signal '{name}'. A job can have {Limits.MaxEarlySignalsPerJob} signals that "
+            $"Job '{what}' cannot keep this signal. A job can have {Limits.MaxEarlySignalsPerJob} signals that "
                 + "it has not waited for yet, and all its signals 4 MiB together. Send fewer or smaller signals.",
             ("limit", "signals")),
         _ => null,
     };
+
+    public static ApiError SignalAfterEnd(string id) => SignalTooLate(
+        id, "finished", $"Job '{id}' has finished or was cancelled, and has not taken this signal in the last hour.");
 
     public static ApiError StepsTooLargeForLevel() => StepsTooLarge(
         "saved_state",

@@ -4,6 +4,7 @@ using Sched.Engine;
 using Sched.Leader;
 using Sched.Server.Jobs;
 using Sched.V1;
+using Sched.Wire.Api;
 using Limits = Sched.Engine.Limits;
 
 namespace Sched.Server.Workers;

@@ -18,6 +18,7 @@ internal sealed class NoisyRequests(NoisyState state)
     private const int MaxAcksPerMessage = 4_096;
     private const int AckMessagesPerStream = 8;
 
+    private static readonly ByteString LargestValue = ByteString.CopyFrom(new byte[FieldRanges.Step.ValueLength.Max]);
     private static readonly Duration Hour = Duration.FromTimeSpan(TimeSpan.FromHours(1));
     private static readonly Duration Minute = Duration.FromTimeSpan(TimeSpan.FromMinutes(1));
 
@@ -216,6 +217,17 @@ internal sealed class NoisyRequests(NoisyState state)
                 Wait = new() { Jobs = { JobIds.Take(MaxDependencies) } },
             },
         ],
+        "SaveStep" =>
+        [
+            new SaveStepRequest
+            {
+                Lease = state.EndedLease,
+                Number = 1,
+                Step = new() { Name = "a", State = StepState.StepFinished, Value = LargestValue },
+            },
+        ],
+        "ListSteps" => [new ListStepsRequest { Lease = state.Lease }],
+        "SignalJob" => [new SignalJobRequest { Id = JobIds.First(), Name = "a", Value = LargestValue }],
         "ListAwaited" => [new ListAwaitedRequest { Lease = state.Lease }],
         "RunChildren" =>
         [

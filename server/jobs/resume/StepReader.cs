@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Sched.Engine;
 using Sched.Server.Membership;
 using Sched.V1;
+using Sched.Wire.Api;
 using Sched.Wire.Format;
 
 namespace Sched.Server.Jobs;

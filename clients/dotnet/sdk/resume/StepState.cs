@@ -11,4 +11,7 @@ public enum StepState
 
     /// <summary>The step has finished.</summary>
     Finished = 3,
+
+    /// <summary>Only from a node of 1.0.0-rc.2: the step's value could not be stored.</summary>
+    ValueLost = 4,
 }

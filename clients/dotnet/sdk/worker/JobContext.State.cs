@@ -1,6 +1,7 @@
 using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
+using Sched.Wire.Api;
 using V1Workers = Sched.V1.WorkerService.WorkerServiceClient;
 
 namespace Sched.Sdk;
@@ -80,6 +81,12 @@ public sealed partial class JobContext
     /// <summary>Reads a page of the steps that earlier attempts have saved. A rejection ends the attempt.</summary>
     internal async Task<V1.ListStepsResponse> ListStepsAsync(int firstIndex)
     {
+        if (Lease is null)
+        {
+            var steps = StateSteps.Parse(SavedState);
+            return new V1.ListStepsResponse { Steps = { steps ?? [] }, HasRawState = steps is null };
+        }
+
         var request = new V1.ListStepsRequest { Lease = LeaseHandle, FirstIndex = firstIndex };
         try
         {

@@ -174,6 +174,9 @@ public sealed partial class JobContext
     /// </param>
     /// <param name="stopReason">The simulated reason for cancelling the handler. Default: none.</param>
     /// <param name="headers">The headers. Default: none.</param>
+    /// <param name="savedState">
+    /// The steps to resume from, as <c>{"steps":[["name","done",VALUE]]}</c>. Default: none.
+    /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="attempt"/> is less than 1.</exception>
     public static JobContext ForTest(
         int attempt = 1,
@@ -181,7 +184,8 @@ public sealed partial class JobContext
         ReadOnlyMemory<byte> payload = default,
         DateTimeOffset? fireTime = null,
         StopReason stopReason = StopReason.None,
-        IReadOnlyDictionary<string, string>? headers = null)
+        IReadOnlyDictionary<string, string>? headers = null,
+        ReadOnlyMemory<byte> savedState = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(attempt, 1);
         ArgumentException.ThrowIfNullOrEmpty(id);
@@ -193,6 +197,7 @@ public sealed partial class JobContext
             Type = "test",
             Attempt = attempt,
             Payload = ByteString.CopyFrom(payload.Span),
+            SavedState = ByteString.CopyFrom(savedState.Span),
             Schedule = fireTime is null ? "" : "test",
             ScheduledFireTimeMs = occurrenceMs,
             UtcOffsetMinutes = fireTime?.TotalOffsetMinutes ?? 0,

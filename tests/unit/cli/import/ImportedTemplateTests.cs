@@ -44,7 +44,7 @@ public sealed class ImportedTemplateTests
 
     [Theory]
     [InlineData("manualSelector: true", 0)]
-    [InlineData("script: x", 70_000)]
+    [InlineData("script: x", 270_000)]
     public async Task A_template_that_no_worker_could_run_is_rejected(string field, int padding)
     {
         var terminal = new Terminal { Input = CronJob($"{{spec: {{{field}{new string('x', padding)}, {Pod}}}}}") };

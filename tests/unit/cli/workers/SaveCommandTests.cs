@@ -20,8 +20,7 @@ public sealed class SaveCommandTests : IDisposable
     [Fact]
     public async Task A_command_can_read_and_save_until_its_attempt_ends()
     {
-        var lease = new V1.Lease { SavedState = Google.Protobuf.ByteString.CopyFromUtf8("17") };
-        var job = new JobContext(lease, 1, "default", "default");
+        var job = JobContext.ForTest(savedState: "17"u8.ToArray());
         await using (var channel = new StateChannel(job, Path.Combine(_directory, "1")))
         {
             _terminal.Variables["SCHED_STATE_SOCKET"] = channel.SocketPath;

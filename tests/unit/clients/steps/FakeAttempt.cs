@@ -1,8 +1,8 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using Sched.Sdk;
-using Sched.Server.Jobs;
 using Sched.Tests.Fakes;
+using Sched.Wire.Api;
 using Kind = Sched.V1.WorkerMessage.KindOneofCase;
 
 namespace Sched.Tests.Sdk;

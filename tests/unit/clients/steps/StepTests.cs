@@ -332,8 +332,9 @@ public sealed partial class StepTests
     public async Task A_context_for_a_test_runs_steps_and_suspends_for_a_wait()
     {
         var stop = TestContext.Current.CancellationToken;
-        var job = JobContext.ForTest();
+        var job = JobContext.ForTest(savedState: """{"steps":[["a","done",1]]}"""u8.ToArray());
 
+        Assert.Equal(1, await job.StepAsync("a", static () => 0, stop));
         Assert.Equal(2, await job.StepAsync("b", static () => 2, stop));
         await Assert.ThrowsAsync<JobSuspendedException>(
             () => job.StepAsync("c", token => job.WaitForAsync(Other, null, token), stop));

@@ -45,12 +45,12 @@ public sealed class NamespaceAccountTests : IDisposable
     }
 
     [Fact]
-    public void Saved_state_counts_as_memory_until_its_job_has_finished()
+    public void A_row_without_its_state_counts_as_memory_until_its_job_has_finished()
     {
         var lease = _cluster.StartJob();
 
         _cluster.SaveText(lease, state: new string('x', 4_000));
-        Assert.InRange(Account.MemoryBytes, 4_000, 8_000);
+        Assert.InRange(Account.MemoryBytes, 1, 1_000);
 
         _cluster.AckLease(lease, AckType.Success);
         Assert.Equal(0, Account.MemoryBytes);

@@ -12,9 +12,10 @@ public sealed class ReadBudgetTests : IDisposable
     private const long NowMs = 1_000;
 
     // With their keys, this many jobs just exceed the budget.
-    private const int JobsPerEntry = Limits.MaxReadBytesPerEntry / Limits.MaxPayloadBytes;
+    private const int JobsPerEntry = Limits.MaxReadBytesPerEntry / PayloadBytes;
+    private const int PayloadBytes = 64 * 1024;
 
-    private static readonly byte[] Payload = new byte[Limits.MaxPayloadBytes];
+    private static readonly byte[] Payload = new byte[PayloadBytes];
     private static readonly JobRef[] Ids = [.. Enumerable.Range(0, Count).Select(static i => new JobRef(IdOf(i)))];
 
     private readonly ModelCheckedEngine _cluster = new();
@@ -97,7 +98,7 @@ public sealed class ReadBudgetTests : IDisposable
         var result = _cluster.Apply(YearMs, new DeleteJobs(Namespace, ids))[0];
 
         Assert.Equal(isCompacted ? 0 : Count, _cluster.Store.JobsCount);
-        Assert.Equal(2 * RecordPrefetcher.RecordsPerChunk, result.Items.Length);
+        Assert.Equal(RecordPrefetcher.RecordsPerChunk, result.Items.Length);
     }
 
     [Fact]
@@ -124,7 +125,7 @@ public sealed class ReadBudgetTests : IDisposable
     [Fact]
     public void A_put_leaves_waiting_occurrences_beyond_the_budget_until_they_start_with_its_job()
     {
-        const int MaxRunsPerEntry = Limits.MaxSubmitBytes / Limits.MaxPayloadBytes;
+        const int MaxRunsPerEntry = Limits.MaxSubmitBytes / PayloadBytes;
         var small = new ScheduleSpec { Name = "s"u8.ToArray(), Rules = new SchedulePolicy { MaxConcurrent = 1 } };
         var large = small with
         {

@@ -111,10 +111,10 @@ public sealed class JobRequestTests
     [Fact]
     public void A_payload_has_a_limit()
     {
-        Assert.Null(ErrorOf(job => job.Payload = ByteString.CopyFrom(new byte[64 * 1024])));
+        Assert.Null(ErrorOf(job => job.Payload = ByteString.CopyFrom(new byte[256 * 1024])));
         Assert.Equal(
             ErrorReason.PayloadTooLarge,
-            ErrorOf(job => job.Payload = ByteString.CopyFrom(new byte[(64 * 1024) + 1]))!.Reason);
+            ErrorOf(job => job.Payload = ByteString.CopyFrom(new byte[(256 * 1024) + 1]))!.Reason);
     }
 
     [Fact]

@@ -18,9 +18,9 @@ namespace Sched.Tests.Server;
 /// </summary>
 public sealed class LargestItemTests
 {
-    // The number of bytes that must remain free in a log entry after an item is added. The largest job takes 84 KB and
-    // the largest schedule 105 KB; no other request has items that large.
-    private const int EntryBytesLeft = EntryWriter.MaxBytes / 2;
+    // The number of bytes that must remain free in a log entry after an item is added. No other request has items as
+    // large as these.
+    private const int EntryBytesLeft = 16 * 1024;
 
     // The longest name, with three bytes per character in UTF-8.
     private static readonly string Name = new('\u20AC', Limits.MaxNameChars);
@@ -73,6 +73,10 @@ public sealed class LargestItemTests
         AssertFits(new PlanOccurrences([new ScheduleStep(1, 1, -1, null, occurrences, false) { Job = spec.Job }]));
     }
 
+    [Fact]
+    public void The_largest_follow_up_fits_an_entry() => AssertFits(new SubmitJobs(
+        Name, [Name], [new NewJob { Spec = new() { Body = new byte[RecordPrefetcher.MaxJobBytes] } }]));
+
     private static V1.JobSpec Largest() => new()
     {
         Type = Name,
@@ -99,6 +103,6 @@ public sealed class LargestItemTests
     {
         var writer = new EntryWriter();
         writer.Begin(1, 1, 1);
-        Assert.True(writer.TryAdd(1, "anna", command, EntryBytesLeft));
+        Assert.True(writer.TryAdd(1, "anna", command, EntryBytesLeft, mayEnlarge: true));
     }
 }

@@ -38,6 +38,7 @@ public sealed class FieldRangeTests : IAsyncDisposable
         ["JobSpec"] = """{"type": "t"}""",
         ["ListChildOutcomesRequest"] = $$"""{"lease": "{{Lease}}", "name": "g"}""",
         ["ListKeysRequest"] = """{"queue": "q"}""",
+        ["ListStepsRequest"] = $$"""{"lease": "{{Lease}}"}""",
         ["MoveJobsRequest"] = """{"queue": "q"}""",
         ["PauseKeyRequest"] = """{"queue": "q", "key": "k"}""",
         ["PauseQueueRequest"] = """{"name": "q"}""",
@@ -55,8 +56,11 @@ public sealed class FieldRangeTests : IAsyncDisposable
         ["RunChildrenRequest.fingerprint"] =
             $$"""{"lease": "{{Lease}}", "name": "g", "hash": "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="}""",
         ["SaveStateRequest"] = $$"""{"lease": "{{Lease}}", "number": 1}""",
+        ["SaveStepRequest"] = $$"""{"lease": "{{Lease}}", "number": 1}""",
         ["ScheduleSpec"] = """{"name": "s#", "times": {"cron": ["0 0 1 1 *"]}, "job": {"type": "t"}}""",
         ["SetJobByUniqueKeyRequest"] = """{"job": {"type": "t"}}""",
+        ["SignalJobRequest"] = """{"id": "none", "name": "go"}""",
+        ["Step"] = """{"name": "a", "state": "STEP_FINISHED"}""",
         ["UniqueKeyCancellation"] = """{"unique_key": "k#"}""",
     };
 

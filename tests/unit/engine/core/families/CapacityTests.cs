@@ -11,18 +11,12 @@ public sealed class CapacityTests : IDisposable
     private const int Quota = 10;
     private const int Margin = 5;
 
-    private readonly KeyedEngine _cluster = new();
+    private KeyedEngine _cluster = new();
 
     // Jobs 1 to 10, which fill the quota.
-    private readonly LeaseRef[] _roots;
+    private LeaseRef[] _roots;
 
-    public CapacityTests()
-    {
-        _cluster.SetQuotas(new NamespaceLimits(Jobs: Quota));
-        var policy = new RunPolicy(2, 1_000, 1_000) { MaxAgeMs = 5_000 };
-        _cluster.Submit([.. Enumerable.Repeat(JobWith(new JobSpec { Policy = policy }), Quota)]);
-        _roots = _cluster.LeaseResumable(Quota);
-    }
+    public CapacityTests() => _roots = FillQuota();
 
     private PrecedenceView Precedence => _cluster.Engine.Capacity.GetPrecedence(1);
 
@@ -219,6 +213,7 @@ public sealed class CapacityTests : IDisposable
     [Fact]
     public void A_group_that_exceeds_the_share_of_a_lone_namespace_is_too_large()
     {
+        UseLevelThatLimitsSavedStates();
         var child = _cluster.LeaseJob(_cluster.AwaitChildren(_roots[0], 1)[0]);
         var group = Group(child, 1);
 
@@ -230,6 +225,7 @@ public sealed class CapacityTests : IDisposable
     [Fact]
     public void A_first_save_beyond_the_share_uses_the_reserve_or_waits_and_saves_nothing()
     {
+        UseLevelThatLimitsSavedStates();
         SaveState[] saves =
             [.. _roots.Select(lease => new SaveState(lease, 1, default, "") { ResumeLimits = new(2, 9) })];
 
@@ -247,6 +243,7 @@ public sealed class CapacityTests : IDisposable
     [Fact]
     public void A_family_that_has_lost_its_precedence_does_not_keep_the_reserve_from_the_job_that_it_waits_for()
     {
+        UseLevelThatLimitsSavedStates();
         var save = new SaveState(_roots[0], 1, default, "") { ResumeLimits = new(2, 9) };
         var suspension = new Suspension([new WaitTarget(3, IsBatch: false)], Limits.MaxSuspensionMs);
         _cluster.Apply(save);
@@ -275,6 +272,21 @@ public sealed class CapacityTests : IDisposable
             lease = _cluster.LeaseJob(1);
             return delayMs;
         }
+    }
+
+    private LeaseRef[] FillQuota()
+    {
+        _cluster.SetQuotas(new NamespaceLimits(Jobs: Quota));
+        var policy = new RunPolicy(2, 1_000, 1_000) { MaxAgeMs = 5_000 };
+        _cluster.Submit([.. Enumerable.Repeat(JobWith(new JobSpec { Policy = policy }), Quota)]);
+        return _cluster.LeaseResumable(Quota);
+    }
+
+    private void UseLevelThatLimitsSavedStates()
+    {
+        _cluster.Dispose();
+        _cluster = new KeyedEngine(FeatureLevels.Version1);
+        _roots = FillQuota();
     }
 
     private void Finish(params LeaseRef[] leases) =>

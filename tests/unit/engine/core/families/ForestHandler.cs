@@ -52,17 +52,17 @@ internal sealed class ForestHandler(KeyedEngine cluster, RandomForest forest)
 
     private static long CountReferences(int count) => Limits.ReferencesPerGroup + (count * Limits.ReferencesPerChild);
 
-    // The saved state is the number of finished stages.
+    // The length of the saved step's name is the number of finished stages.
     private IEnumerable<ResultCode> RunStep(LeaseRef lease, int index, PlannedStage step)
     {
-        if (cluster.Engine.SavedStates.Find(lease.Seq) is { HasState: true } row && row.State.Span[0] > index)
+        if (cluster.Engine.SavedStates.Find(lease.Seq) is { HasState: true } row && row.Step.Length > index)
         {
             yield break;
         }
 
         var targets = FindLiveRoot(step.AwaitedRoot);
-        byte[] finished = [(byte)(targets is null ? index + 1 : index)];
-        var code = cluster.Apply(new SaveState(lease, index + 1, finished, "")
+        var finished = new string('x', targets is null ? index + 1 : index);
+        var code = cluster.Apply(new SaveState(lease, index + 1, new byte[1], finished)
         {
             Suspension = targets is null ? null : new Suspension(targets, Limits.MaxSuspensionMs),
             ResumeLimits = forest.ResumeLimits,
@@ -126,7 +126,7 @@ internal sealed class ForestHandler(KeyedEngine cluster, RandomForest forest)
     // A lone namespace gets half of a cluster-wide limit.
     private bool IsTooLarge(Usage usage) => usage.Jobs > forest.Quotas.Jobs
         || usage.Bytes > forest.Quotas.PayloadBytes
-        || usage.SavedStates > (forest.ResumeLimits.SavedStates + 1) / 2
+        || (cluster.Engine.FeatureLevel < 3 && usage.SavedStates > (forest.ResumeLimits.SavedStates + 1) / 2)
         || usage.References > (forest.ResumeLimits.WaitReferences + 1) / 2;
 
     // An operator cancels a dead job at once, because it would keep its state and its children's results.

@@ -15,7 +15,7 @@ internal sealed class ForestRun : IDisposable
     // Longer than any precedence of an idle family, and much shorter than the timeout of a suspension.
     private const long MaxIdleMs = 24 * 3_600_000L;
 
-    private readonly KeyedEngine _cluster = new(hasTwin: false);
+    private readonly KeyedEngine _cluster;
     private readonly Random _random;
     private readonly RandomForest _forest;
     private readonly ForestHandler _handler;
@@ -29,6 +29,7 @@ internal sealed class ForestRun : IDisposable
 
     public ForestRun(int seed)
     {
+        _cluster = new KeyedEngine(seed % 2 == 0 ? FeatureLevels.Version1Rc3 : FeatureLevels.Version1, hasTwin: false);
         _random = new Random(seed);
         _forest = new RandomForest(_random);
         _handler = new ForestHandler(_cluster, _forest);

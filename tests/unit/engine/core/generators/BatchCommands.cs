@@ -95,6 +95,10 @@ internal sealed class BatchCommands(Random random, ModelState state, JobSpecGene
     {
         ModelRun[] members = [.. state.FindBatch(Namespace, Name())?.Members.OrderBy(static run => run.Seq)
             ?? Enumerable.Empty<ModelRun>()];
+        ModelRun[] dead =
+            [.. state.Batches.SelectMany(static batch => batch.Members).Where(static run => run.State == RunState.Dead)
+                .OrderBy(static run => run.Seq)];
+        members = random.Next(2) == 0 && dead.Length > 0 ? dead : members;
         return [new JobRef(Utf8(members.Length == 0 ? "nobody" : members[random.Next(members.Length)].Id))];
     }
 

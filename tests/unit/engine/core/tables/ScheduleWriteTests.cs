@@ -13,7 +13,7 @@ public sealed class ScheduleWriteTests : IDisposable
     private const int Schedules = 10;
     private const int Occurrences = 64;
 
-    private static readonly JobSpec Large = new() { Body = new byte[Limits.MaxPayloadBytes] };
+    private static readonly JobSpec Large = new() { Body = new byte[Limits.MaxSubmitBytes / Occurrences] };
 
     private readonly ModelCheckedEngine _engine = new();
 

@@ -5,16 +5,16 @@ using Google.Protobuf;
 using Sched.V1;
 using Sched.Wire.Api.Json;
 
-namespace Sched.Server.Jobs;
+namespace Sched.Wire.Api;
 
 /// <summary>
 /// Steps in a job's raw state, where they are below feature level 3 and where the clients of 1.0.0-rc.2 keep them:
 /// <c>{"steps":[[NAME,STATUS],[NAME,STATUS,VALUE]]}</c>.
 /// </summary>
-internal static class StateSteps
+public static class StateSteps
 {
     // A step's value may be nested as deeply as its size allows.
-    private static readonly JsonDocumentOptions Options = new() { MaxDepth = Engine.Limits.MaxValueBytes };
+    private static readonly JsonDocumentOptions Options = new() { MaxDepth = FieldRanges.Step.ValueLength.Max };
 
     private static readonly string[] Statuses = ["", "started", "waiting", "done"];
 

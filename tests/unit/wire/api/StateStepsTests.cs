@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf;
-using Sched.Server.Jobs;
 using Sched.V1;
+using Sched.Wire.Api;
 using Xunit;
 
 namespace Sched.Tests.Server;
