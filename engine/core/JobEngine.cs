@@ -68,11 +68,9 @@ public sealed partial class JobEngine : IDisposable
         SaveHandler = new SaveHandler(
             entry, runs, queues, ready, batches, waits, savedStates, families, claims, precedence, _admission,
             transitions, lookup);
-        SignalHandler =
-            new SignalHandler(runs, queues, history, waits, savedStates, families, state.Answers, transitions);
+        SignalHandler = new(runs, queues, history, waits, savedStates, families, state.Answers, transitions);
         AttemptAnnotator = new AttemptAnnotator(reads, runs, history);
-        ChildrenHandler =
-            new ChildrenHandler(runs, queues, savedStates, families, claims, _admission, transitions, lookup);
+        ChildrenHandler = new(runs, queues, savedStates, families, claims, _admission, transitions, lookup);
         ChildStepHandler = new ChildStepHandler(entry, families, JobMutationHandler);
         KeySettingsHandler = new KeySettingsHandler(entry, runs, queues, ready.LimitUpdater, keyVersions, keySettings);
         TimeAdvanceHandler = CreateTimeAdvanceHandler(firing, transitions);

@@ -237,21 +237,26 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
 
         if (ObsoleteRecords.GetRunSeq(key, value) is var run and > 0)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(_recordBytesByRun, run, out _) += bytes;
-            if (key.IsJob && value.Length > JobBody.MaxKeptPayload
-                && GetDroppablePayloadBytes(key, value) is > 0 and var payload)
-            {
-                _largePayloadBytesByRun[run] = payload;
-            }
-
-            if (key.IsOutcome && OutcomeRecordLayout.TryRead(key, value, out var end)
-                && end.State is RunState.Succeeded or RunState.Expired)
-            {
-                _finalOutcomesByRun[run] = end;
-            }
+            AddRunRecord(run, key, value, bytes);
         }
 
         LiveBytes += bytes;
+    }
+
+    private void AddRunRecord(long run, RecordKey key, ReadOnlySpan<byte> value, int bytes)
+    {
+        CollectionsMarshal.GetValueRefOrAddDefault(_recordBytesByRun, run, out _) += bytes;
+        if (key.IsJob && value.Length > JobBody.MaxKeptPayload
+            && GetDroppablePayloadBytes(key, value) is > 0 and var payload)
+        {
+            _largePayloadBytesByRun[run] = payload;
+        }
+
+        if (key.IsOutcome && OutcomeRecordLayout.TryRead(key, value, out var end)
+            && end.State is RunState.Succeeded or RunState.Expired)
+        {
+            _finalOutcomesByRun[run] = end;
+        }
     }
 
     private void AddRecords(RecordKey key, SharedRecord record)

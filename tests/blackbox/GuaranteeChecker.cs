@@ -70,6 +70,8 @@ internal static class GuaranteeChecker
         new("saved-state", "develop/resumable-jobs", "An attempt receives", SavedStateRules.Latest),
         new("fenced-save", "develop/resumable-jobs", "No save is accepted", SavedStateRules.Fenced),
         new("step", "develop/resumable-jobs", "A finished step", StepRule.NotRepeated),
+        new("signal", "develop/signals", "A wait has one answer", SignalRules.OneAnswer),
+        new("sleep", "develop/signals", "A sleep or a timeout", SignalRules.NotEarly),
         new("dependency", Combining, "A dependent does not start", DependencyRules.NotBeforeDependencies),
         new("not-stranded", Combining, "A dependent is released", DependencyRules.NotStranded),
         new("suspension", Combining, "A suspended job", SuspensionRule.Resumed),

@@ -52,6 +52,11 @@ internal sealed partial class World
     {
         var app = new Application((int)Options.Seed)
         {
+            ExtraFeatures =
+            [
+                .. Options.Seed % 3 == 0 ? [Feature.Signals] : Array.Empty<Feature>(),
+                .. Options.Seed % 5 < 2 ? [Feature.LargeValues] : Array.Empty<Feature>(),
+            ],
             History = _history!,
             Time = process.Clock,
             Namespace = "default",

@@ -30,5 +30,6 @@ internal static class IdleDetector
         engine.Sessions.Find(session) is { IsExpiring: false } worker && worker.QueueNumbers.Any(
             queue => engine.Queues.CountLeasableRuns(queue) > 0
                 && engine.Sessions.CanLeaseFromQueue(
-                    session, queue, upcomingRunCount: 0, nowMs, WorkerCapabilities.SavedState | WorkerCapabilities.Steps));
+                    session, queue, upcomingRunCount: 0, nowMs,
+                    WorkerCapabilities.SavedState | WorkerCapabilities.Steps));
 }

@@ -43,7 +43,8 @@ internal sealed partial class SubmitHandler
         var conflict = uniqueKeys.CheckConflict(ns.Number, request.Spec.Unique, out var claim);
         var code = ResolveDependencies(request.Dependencies, batch: null, out var targets);
         code = code != ResultCode.Done ? code : CheckQuotas(
-            ns, in request, GetVersionStamp(ns, in request), claim.ReplacedJobSeq, targets, Limits.MaxInlineResultBytes);
+            ns, in request, GetVersionStamp(ns, in request), claim.ReplacedJobSeq, targets,
+            Limits.MaxInlineResultBytes);
         if (code == ResultCode.Done && conflict is { } rejection)
         {
             return rejection;

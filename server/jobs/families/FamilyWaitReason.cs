@@ -17,8 +17,8 @@ internal static class FamilyWaitReason
         FamilyWait.Capacity => node.Host.Read(engine => ExplainCapacity(engine, ns, seq)),
         _ => $"The cluster had no room for its next step or its children, so it tries again {when}. "
             + (node.GetNewWorkRejection(ns, isForChildren: true)?.Message
-                ?? "Either the cluster was full, or the children exceed the namespace's quota of queues, its limit of retry "
-                + "policies or its share of wait references. To see the quotas, run: schedctl namespace list"),
+                ?? "Either the cluster was full, or the children exceed the namespace's quota of queues, its limit "
+                + "of retry policies or its share of wait references. To see the quotas, run: schedctl namespace list"),
     };
 
     /// <summary>Returns the group that a job is waiting for; null for none.</summary>

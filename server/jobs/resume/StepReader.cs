@@ -77,8 +77,9 @@ internal sealed class StepReader(Replica node, SavedStateView row)
         var received = (row.Journal?.Signals ?? []).Index().Where(static each => each.Item.Bytes > 0);
         await foreach (var signal in ReadAsync(ValueKind.Signal, received.Select(static each => each.Index)))
         {
+            var value = signal.Value;
             message.Signals.Add(
-                new JobSignal { Name = signal.Name, Value = CopyStart(signal.Value), ValueBytes = signal.Value.Length });
+                new JobSignal { Name = signal.Name, Value = CopyStart(value), ValueBytes = value.Length });
         }
     }
 
@@ -114,7 +115,8 @@ internal sealed class StepReader(Replica node, SavedStateView row)
     {
         foreach (var keys in indexes.Select(index => row.GetKey(kind, index)).Chunk(RecordsPerRead))
         {
-            foreach (var record in (await node.RecordReader.ReadValuesAsync(keys)).Where(static it => it.Key != default))
+            var records = await node.RecordReader.ReadValuesAsync(keys);
+            foreach (var record in records.Where(static each => each.Key != default))
             {
                 yield return record;
             }

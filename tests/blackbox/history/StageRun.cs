@@ -5,6 +5,9 @@ internal sealed class StageRun(DateTimeOffset start)
 {
     public DateTimeOffset Start => start;
 
+    /// <summary>When a sleep or a wait for a signal returned.</summary>
+    public DateTimeOffset End { get; set; }
+
     /// <summary>Whether the step's code started.</summary>
     public bool HasRun { get; set; }
 

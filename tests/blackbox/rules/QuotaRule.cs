@@ -51,7 +51,7 @@ internal static class QuotaRule
 
         // A finished child may no longer show its payload.
         var size = job.Spec.CalculateSize() + (job.Spec.Payload.IsEmpty ? job.Script?.ToPayload().Length ?? 0 : 0);
-        return RoundedUp(size) + (MaxWaitBytes * waits)
+        return RoundedUp(size) + (MaxWaitBytes * waits) + (job.Stages.Length * MaxMetadataBytes)
             + children.Sum(static child => RoundedUp(child.ToPayload().Length + MaxMetadataBytes));
 
         // A size is rounded up to a power of two.

@@ -6,7 +6,7 @@ internal static class StepRule
     public static IEnumerable<Finding> NotRepeated(Observations seen) =>
         from job in seen.Jobs
         from stage in job.Stages.Index()
-        where stage.Item.Children is null
+        where stage.Item is { Children: null, Sleeps: false, AwaitsSignal: false }
         from message in Check(job, [.. job.CallsOf(stage.Index)])
         select new Finding($"The step {Stage.NameOf(stage.Index)} of {job.Id} {message}", job);
 

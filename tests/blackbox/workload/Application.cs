@@ -33,10 +33,17 @@ internal sealed class Application
             // Half of the seeds have all four of these, or all but one.
             Feature.SavedState or Feature.Dependencies or Feature.Suspensions or Feature.Families =>
                 seed % 4 >= 2 && seed / 4 % 5 != feature - Feature.KeySettings,
+            Feature.Signals or Feature.LargeValues => false,
             Feature.Quotas => OneIn(seed % 4 >= 2 ? 2 : 5),
             _ => OneIn(2),
         });
         _features = [.. features];
+    }
+
+    /// <summary>Features that not every environment's handlers support.</summary>
+    public IEnumerable<Feature> ExtraFeatures
+    {
+        init => _features.UnionWith(value);
     }
 
     public required History History { get; init; }
@@ -91,6 +98,11 @@ internal sealed class Application
 
     /// <summary>Whether to use a feature this time.</summary>
     public bool Uses(Feature feature, int oneIn) => Has(feature) && OneIn(oneIn);
+
+    /// <summary>How many bytes to add to a value: often none, and otherwise about 4 KiB or far more.</summary>
+    public int PickPadding() => Quotas is { Bytes: > 0 } || !Uses(Feature.LargeValues, 3) ? 0
+        : OneIn(2) ? Random.Next(4_070, 4_110)
+        : Random.Next(250_000);
 
     public T Pick<T>(params IReadOnlyList<T> values) => values[Random.Next(values.Count)];
 

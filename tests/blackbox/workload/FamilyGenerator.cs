@@ -32,8 +32,11 @@ internal sealed class FamilyGenerator(Application app)
     private Stage NewStage(int depth) =>
         app.OneIn(2) ? NewStep() : app.OneIn(10) ? new Stage(0) { Children = [] } : NewGroup(depth);
 
-    private Stage NewStep() =>
-        new(app.Uses(Feature.SlowHandlers, 8) ? app.Random.Next(500, 2_800) : app.Random.Next(50));
+    public Stage NewStep() =>
+        new(app.Uses(Feature.SlowHandlers, 8) ? app.Random.Next(500, 2_800) : app.Random.Next(50))
+        {
+            ValuePadding = app.PickPadding(),
+        };
 
     private Stage NewGroup(int depth) => new(app.Uses(Feature.Delays, 6) ? app.Random.Next(1, 2_500) : 0)
     {
@@ -51,6 +54,7 @@ internal sealed class FamilyGenerator(Application app)
         return new Script(app.OneIn(3) ? [success, NewBehavior(HandlerOutcome.Fail)] : [success])
         {
             Padding = app.Quotas is { Bytes: > 0 } && app.OneIn(2) ? new string('x', app.Random.Next(4_000)) : null,
+            ResultPadding = app.PickPadding(),
         };
     }
 

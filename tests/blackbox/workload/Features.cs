@@ -69,4 +69,10 @@ internal enum Feature
 
     /// <summary>An ordered key is paused, so that its ready jobs meet the faults.</summary>
     HeldLines,
+
+    /// <summary>Handlers sleep and wait for signals. Only the simulator's handlers have this and the next.</summary>
+    Signals,
+
+    /// <summary>Payloads, results and the values of steps and signals have up to 250 KB.</summary>
+    LargeValues,
 }

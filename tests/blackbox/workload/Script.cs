@@ -36,6 +36,18 @@ internal sealed record Stage(int Ms)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string[]? Targets { get; init; }
 
+    /// <summary>Whether the step sleeps for <see cref="Ms"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Sleeps { get; init; }
+
+    /// <summary>Whether the step returns the signal with its name, or 0 after <see cref="Ms"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsSignal { get; init; }
+
+    /// <summary>The size of the padding of the step's value; see <see cref="PaddedNumber"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int ValuePadding { get; init; }
+
     public static string NameOf(int index) => $"s{index}";
 }
 
@@ -54,6 +66,10 @@ internal sealed record Script(Behavior[] Behaviors)
     /// <summary>Makes a job large enough to matter for a byte quota.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Padding { get; init; }
+
+    /// <summary>The size of the padding of the result; see <see cref="PaddedNumber"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int ResultPadding { get; init; }
 
     public static TimeSpan SnoozeTime { get; } = TimeSpan.FromSeconds(1);
 

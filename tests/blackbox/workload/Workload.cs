@@ -76,6 +76,7 @@ internal sealed class Workload
             RunAsync(Feature.PartialSettings, new SettingsActor(_app, _generator).RunAsync),
             RunAsync(Feature.ContestedKeys, new OrderActor(_app, _generator).ContestKeysAsync),
             RunAsync(Feature.HeldLines, new OrderActor(_app, _generator).HoldLineAsync),
+            RunAsync(Feature.Signals, new SignalActor(_app, _generator).RunAsync),
         ]);
         _pings = null;
 

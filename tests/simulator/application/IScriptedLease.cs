@@ -15,6 +15,11 @@ internal interface IScriptedLease
 
     Task<string> StepAsync(string name, Func<Task<string>> step);
 
+    Task SleepAsync(string name, TimeSpan duration);
+
+    /// <summary>Returns null after the timeout.</summary>
+    Task<string?> WaitForSignalAsync(string name, TimeSpan timeout);
+
     Task SaveCursorAsync(string cursor);
 
     Task WaitForAsync(string[] jobs, TimeSpan timeout);

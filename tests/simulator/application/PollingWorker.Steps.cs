@@ -10,46 +10,42 @@ using Sched.V1;
 namespace Sched.Tests.Simulator.Actors;
 
 /// <content>
-/// Steps and children, with the same saved state as the client libraries. Unlike those, this worker also sends requests
-/// for a lost lease, and submits each child in a request of its own.
+/// Steps and children. Unlike the client libraries, this worker also sends requests for a lost lease, and submits each
+/// child in a request of its own.
 /// </content>
 internal sealed partial class PollingWorker
 {
-    // Each step is its name, its status, and its value or cursor if it has one.
-    private sealed record SavedSteps(List<string[]> Steps);
-
     private sealed class ScriptedLease(PollingWorker worker, LeasedJob job) : IScriptedLease
     {
-        private readonly SavedSteps _state = job.SavedState.IsEmpty
-            ? new SavedSteps([])
-            : JsonSerializer.Deserialize<SavedSteps>(job.SavedState.Span, JsonSerializerOptions.Web)!;
-
+        private readonly Dictionary<string, Step> _steps = [];
+        private bool _isLoaded = !job.HasSaved;
         private long _saveNumber = job.SaveNumber;
         private string _step = "";
 
         public ReadOnlyMemory<byte> Payload => job.Payload.Memory;
 
-        public string? Cursor => Saved?.ElementAtOrDefault(2);
+        public string? Cursor =>
+            Saved is { Value.IsEmpty: false } step ? JsonSerializer.Deserialize<string>(step.Value.Span) : null;
 
-        private string[]? Saved => _state.Steps.Find(step => step[0] == _step);
+        private Step? Saved => _steps.GetValueOrDefault(_step);
 
-        public async Task<string> StepAsync(string name, Func<Task<string>> step)
-        {
-            _step = name;
-            if (Saved is not [_, "done", var value])
-            {
-                value = await step();
-                await SaveAsync([name, "done", value]);
-            }
+        public async Task<string> StepAsync(string name, Func<Task<string>> step) =>
+            (await RunOnceAsync(name, async () => await SaveAsync(NewSave(StepState.StepFinished, await step()))))!;
 
-            return value;
-        }
+        public Task SleepAsync(string name, TimeSpan duration) => RunOnceAsync(
+            name, () => SaveAsync(new(NewSave(StepState.StepFinished)) { Sleep = Duration.FromTimeSpan(duration) }));
 
-        public Task SaveCursorAsync(string cursor) => SaveAsync([_step, "started", cursor]);
+        public Task<string?> WaitForSignalAsync(string name, TimeSpan timeout) => RunOnceAsync(name, () => SaveAsync(
+            new(NewSave(StepState.StepWaiting)) { Signal = new() { Timeout = Duration.FromTimeSpan(timeout) } }));
 
-        public Task WaitForAsync(string[] jobs, TimeSpan timeout) => Saved is [_, "waiting"]
+        public Task SaveCursorAsync(string cursor) => SaveAsync(NewSave(StepState.StepStarted, cursor));
+
+        public Task WaitForAsync(string[] jobs, TimeSpan timeout) => Saved?.State == StepState.StepWaiting
             ? Task.CompletedTask
-            : SaveAsync([_step, "waiting"], new() { Jobs = { jobs }, Timeout = Duration.FromTimeSpan(timeout) });
+            : SaveAsync(new(NewSave(StepState.StepWaiting))
+            {
+                Wait = new() { Jobs = { jobs }, Timeout = Duration.FromTimeSpan(timeout) },
+            });
 
         public async Task<string?[]?> RunChildrenAsync(string name, Stage group, bool catches)
         {
@@ -115,19 +111,38 @@ internal sealed partial class PollingWorker
             }
         }
 
-        private async Task SaveAsync(string[] step, Suspension? wait = null)
+        // Returns the step's value.
+        private async Task<string?> RunOnceAsync(string name, Func<Task> finish)
         {
-            _state.Steps.RemoveAll(each => each[0] == step[0]);
-            _state.Steps.Add(step);
-            var request = new SaveStateRequest
+            for (var list = new ListStepsRequest { Lease = job.Lease }; !_isLoaded; _isLoaded = list.FirstIndex == 0)
             {
-                Lease = job.Lease,
-                Number = ++_saveNumber,
-                State = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(_state, JsonSerializerOptions.Web)),
-                Wait = wait,
-            };
-            var response = await CallAsync((node, token) => node.SaveStateAsync(request, cancellationToken: token));
-            if (wait is not null || response.WaitsForCapacity)
+                var page = await CallAsync((node, stop) => node.ListStepsAsync(list, cancellationToken: stop));
+                page.Steps.ToList().ForEach(step => _steps[step.Name] = step);
+                list.FirstIndex = page.NextIndex;
+            }
+
+            _step = name;
+            await (Saved?.State == StepState.StepFinished ? Task.CompletedTask : finish());
+            return Cursor;
+        }
+
+        private SaveStepRequest NewSave(StepState state, string? value = null) => new()
+        {
+            Lease = job.Lease,
+            Number = ++_saveNumber,
+            Step = new()
+            {
+                Name = _step,
+                State = state,
+                Value = ByteString.CopyFromUtf8(value is null ? "" : $"\"{value}\""),
+            },
+        };
+
+        private async Task SaveAsync(SaveStepRequest request)
+        {
+            var response = await CallAsync((node, token) => node.SaveStepAsync(request, cancellationToken: token));
+            _steps[_step] = response.Step ?? request.Step;
+            if (response.Suspended)
             {
                 throw new Sdk.JobSuspendedException(job.Id);
             }

@@ -62,7 +62,7 @@ internal sealed partial class PollingWorker(World world, Process process, Histor
                 Wait = Duration.FromTimeSpan(PollWait),
                 SessionTtl = Duration.FromTimeSpan(SessionTtl),
                 HeldLeases = { held.Keys },
-                Capabilities = { "saved_state" },
+                Capabilities = { "saved_state", "steps" },
                 Once = queue == Queues.Continue,
             };
             if (!world.IsHealed && _random.Happens(1, 3))
@@ -109,7 +109,7 @@ internal sealed partial class PollingWorker(World world, Process process, Histor
             return;
         }
 
-        var result = ByteString.CopyFrom(ScriptedHandler.ResultOf(run));
+        var result = ByteString.CopyFrom(ScriptedHandler.ResultOf(run, job.Payload.Memory));
         run.AckRejection = await AckAsync(outcome switch
         {
             HandlerOutcome.Success => new() { Lease = job.Lease, Success = result },

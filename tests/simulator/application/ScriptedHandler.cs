@@ -1,4 +1,3 @@
-using System.Globalization;
 using Sched.Sdk;
 using Sched.Tests.BlackBox;
 using Sched.Tests.Simulator.Clock;
@@ -20,7 +19,8 @@ internal sealed class ScriptedHandler
     }
 
     /// <summary>The result of a successful handler: its fencing token, as a JSON string.</summary>
-    public static byte[] ResultOf(HandlerRun run) => System.Text.Encoding.UTF8.GetBytes($"\"{run.Token}\"");
+    public static byte[] ResultOf(HandlerRun run, ReadOnlyMemory<byte> payload) => System.Text.Encoding.UTF8.GetBytes(
+        $"\"{PaddedNumber.Format(run.Token, Script.Parse(payload.Span).ResultPadding)}\"");
 
     public HandlerRun Begin(string id, string queue, long token, int attempt) =>
         _history.AddRun(new HandlerRun(_worker, id, queue, token, attempt, _history.Now()));
@@ -55,7 +55,11 @@ internal sealed class ScriptedHandler
     private static bool IsRejection(SchedException error) =>
         !error.IsTransient && error.Reason != ErrorReasons.LeaseLost;
 
-    private static long NumberOf(string? token) => long.Parse(token ?? "0", CultureInfo.InvariantCulture);
+    private static async Task<string?> SleepAsync(IScriptedLease lease, string name, TimeSpan duration)
+    {
+        await lease.SleepAsync(name, duration);
+        return null;
+    }
 
     private async Task<HandlerOutcome> RunWithCursorAsync(
         HandlerRun run, IScriptedLease lease, Behavior behavior, CancellationToken stop)
@@ -65,7 +69,7 @@ internal sealed class ScriptedHandler
         {
             await lease.StepAsync("cursor", async () =>
             {
-                run.ReceivedSave = NumberOf(lease.Cursor);
+                run.ReceivedSave = PaddedNumber.Parse(lease.Cursor);
                 await WaitAsync(behavior.Ms, stop);
                 if (behavior.Saves)
                 {
@@ -94,8 +98,10 @@ internal sealed class ScriptedHandler
         {
             var (name, call) = (Stage.NameOf(index), new StageRun(_history.Now()));
             run.Stages.Add(call);
-            var values = stage.Children is not null
-                ? await lease.RunChildrenAsync(name, stage, behavior.Catches)
+            var time = TimeSpan.FromMilliseconds(stage.Ms);
+            var values = stage.Children is not null ? await lease.RunChildrenAsync(name, stage, behavior.Catches)
+                : stage.AwaitsSignal ? [await lease.WaitForSignalAsync(name, time)]
+                : stage.Sleeps ? [await SleepAsync(lease, name, time)]
                 : [await lease.StepAsync(name, () => RunStepAsync(run, lease, stage, stop))];
             if (values is null)
             {
@@ -103,7 +109,7 @@ internal sealed class ScriptedHandler
                 return HandlerOutcome.Fail;
             }
 
-            call.Values = Array.ConvertAll(values, NumberOf);
+            (call.Values, call.End) = (Array.ConvertAll(values, PaddedNumber.Parse), _history.Now());
         }
 
         return Enum.Parse<HandlerOutcome>(behavior.Outcome);
@@ -115,7 +121,7 @@ internal sealed class ScriptedHandler
         await (step.Targets is { } jobs
             ? lease.WaitForAsync(jobs, TimeSpan.FromMilliseconds(step.Ms))
             : WaitAsync(step.Ms, stop));
-        return $"{run.Token}";
+        return PaddedNumber.Format(run.Token, step.ValuePadding);
     }
 
     // Half of the handlers ignore a request to stop, which produces late saves and acks.

@@ -50,7 +50,7 @@ internal sealed class StreamingWorker(World world, Process process, History hist
         return await _handler.RunAsync(run, lease, stop) switch
         {
             _ when lease.Uncaught is { } failure => throw failure,
-            HandlerOutcome.Success => JobResult.Success(ScriptedHandler.ResultOf(run)),
+            HandlerOutcome.Success => JobResult.Success(ScriptedHandler.ResultOf(run, job.Payload)),
             HandlerOutcome.Retry => JobResult.Retry("Not now."),
             HandlerOutcome.Fail => JobResult.Fail("Never."),
             HandlerOutcome.Snooze => JobResult.Snooze(Script.SnoozeTime),
@@ -76,6 +76,11 @@ internal sealed class StreamingWorker(World world, Process process, History hist
         public ChildFailedException? Uncaught { get; private set; }
 
         public Task<string> StepAsync(string name, Func<Task<string>> step) => job.StepAsync(name, step);
+
+        public Task SleepAsync(string name, TimeSpan duration) => job.SleepAsync(name, duration);
+
+        public Task<string?> WaitForSignalAsync(string name, TimeSpan timeout) =>
+            job.WaitForSignalAsync<string>(name, timeout);
 
         public Task SaveCursorAsync(string cursor) => job.SaveCursorAsync(cursor);
 

@@ -38,7 +38,10 @@ internal static partial class DotNetContract
         "    /// <summary>Whether a client repeats the request; null if the reason is empty or unknown.</summary>",
         "    internal static bool? IsRetryable(string reason) => reason switch",
         "    {",
-        .. Contract.Reasons.Select(static each => $"        {each.Value} => {Contract.Literal(each.IsRetryable)},"),
+        .. Contract.Reasons.GroupBy(static each => each.IsRetryable, static each => each.Value).Select(static group =>
+            "        "
+            + string.Join("\n            or ", group.Chunk(3).Select(static line => string.Join(" or ", line)))
+            + $" => {Contract.Literal(group.Key)},"),
         "        _ => null,",
         "    };",
         "",

@@ -101,7 +101,8 @@ public interface IJobWriter
     /// <param name="name">The name of the handler's wait, 1 to 128 characters.</param>
     /// <param name="value">What the wait returns, up to 256 KiB as JSON. It cannot be null.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
-    Task SignalAsync<T>(string id, string name, T value, CancellationToken cancellationToken = default);
+    Task SignalAsync<T>(string id, string name, T value, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(SignalAsync)}.");
 
     /// <summary>Creates or replaces a schedule that runs a job for a message.</summary>
     /// <typeparam name="T">The message type.</typeparam>

@@ -118,18 +118,16 @@ public sealed class WorkerRunTests : IDisposable
     public async Task Output_truncated_inside_a_character_stays_valid_text()
     {
         _rules = new CommandOptions { KeepsOutput = true };
-        var result = await RunAsync("seq 3000 | sed 's/.*/\u5B8C/' | tr -d '\\n'");
+        var result = await RunAsync("seq 90000 | sed 's/.*/\u5B8C/' | tr -d '\\n'");
         Assert.Equal(new string('\u5B8C', JobResult.MaxResultBytes / 3), result.Output.ToStringUtf8());
     }
 
     [Fact]
-    public async Task An_oversized_result_is_truncated_and_the_job_succeeds()
+    public async Task An_oversized_result_is_read_only_as_far_as_the_cluster_needs_to_notice()
     {
-        List<string> said = [];
-        _rules = new CommandOptions { Report = said.Add };
-        var result = await RunAsync("seq 10000 > $SCHED_RESULT_FILE");
+        var result = await RunAsync("seq 100000 > $SCHED_RESULT_FILE");
         Assert.Equal((JobResultKind.Success, "1\n2\n3\n"), (result.Kind, result.Output.ToStringUtf8()[..6]));
-        MessageAssert.Mentions(Assert.Single(said), "'job'|48894");
+        Assert.Equal(JobResult.MaxResultBytes + 1, result.Output.Length);
     }
 
     [Theory]

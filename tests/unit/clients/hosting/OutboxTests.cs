@@ -415,7 +415,7 @@ public sealed partial class OutboxTests : IDisposable
     {
         using var shop = Start();
         var large = Assert.Throws<SchedException>(() => shop.Get<IJobClient>().RecordTo(static _ => { })
-            .Enqueue(new JobRequest { Type = "large", Payload = new byte[65_537] }));
+            .Enqueue(new JobRequest { Type = "large", Payload = new byte[262_145] }));
         Assert.Equal(ErrorReasons.PayloadTooLarge, large.Reason);
         Assert.Throws<ArgumentException>(() => Place(
             shop, 2, new() { Due = DateTimeOffset.UnixEpoch, Delay = TimeSpan.Zero }));

@@ -22,7 +22,7 @@ public sealed class WorkerMessageTests
 
     [Theory]
     [InlineData(Limits.MaxInlineResultBytes, false)]
-    [InlineData(Limits.MaxInlineResultBytes + 1, true)]
+    [InlineData(Limits.MaxResultBytes + 1, true)]
     [InlineData(1 << 20, true)]
     public void An_oversized_result_is_truncated_and_the_success_counts(int bytes, bool isCut)
     {

@@ -4,7 +4,7 @@ using Sched.V1;
 using Sched.Wire.Api;
 using Xunit;
 
-namespace Sched.Tests.Server;
+namespace Sched.Tests.Unit.Api;
 
 public sealed class StateStepsTests
 {

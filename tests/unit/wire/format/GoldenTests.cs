@@ -145,6 +145,10 @@ public sealed class GoldenTests
         { nameof(SetMaintenancePause), "36 01 03776879" },
         { nameof(DrainSession), "3d 07000000" },
         { nameof(RecordCaughtInterruption), "3e 07000000 05 0900000000000000 01 65" },
+        { nameof(GrantCapableLeases), "40" },
+        { nameof(SaveStep), "41" },
+        { nameof(DeferRun), "42" },
+        { nameof(SendSignal), "43" },
     };
 
     public static TheoryData<string, string> ExtendedCommands => new()

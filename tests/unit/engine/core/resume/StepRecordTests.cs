@@ -67,7 +67,8 @@ public sealed class StepRecordTests : IDisposable
     {
         var (lease, value) = (Start(), new string('x', Limits.MaxValueBytes));
         Assert.All(
-            Enumerable.Range(1, 16), i => Assert.Equal(ResultCode.Done, _cluster.SaveStep(lease, i, $"{i}", value).Code));
+            Enumerable.Range(1, 16),
+            i => Assert.Equal(ResultCode.Done, _cluster.SaveStep(lease, i, $"{i}", value).Code));
 
         Assert.Equal(ResultCode.StepsTooLarge, _cluster.SaveStep(lease, 17, "last", "1").Code);
         Assert.Equal(16, _cluster.ListSteps(1).Length);
