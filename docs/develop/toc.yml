@@ -15,6 +15,8 @@
       href: results.md
     - name: Steps and resumable jobs
       href: resumable-jobs.md
+    - name: Sleep and signals
+      href: signals.md
     - name: Children
       href: children.md
     - name: Batches

@@ -8,11 +8,11 @@ using Sched.Server.Settings;
 namespace Sched.Server.Cluster;
 
 /// <summary>Describes a new cluster from this node's settings and its peers' reports.</summary>
-internal sealed class ClusterBootstrap(LocalNode node, PeerTable peers) : IClusterBootstrap
+internal sealed class ClusterBootstrap(LocalNode node, PeerTable peers, int? featureLevel = null) : IClusterBootstrap
 {
     public Guid ClusterId => peers.GetClusterId()!.Value;
 
-    public int FeatureLevel => FeatureLevelMonitor.GetLevelSupportedByAll(peers);
+    public int FeatureLevel => featureLevel ?? FeatureLevelMonitor.GetLevelSupportedByAll(peers);
 
     public CreateToken? CreateFirstToken() =>
         node.Settings.BootstrapTokenHash is { } hash ? BootstrapToken.Create(hash, node.Time.GetUtcNow()) : null;

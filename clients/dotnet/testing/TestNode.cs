@@ -66,7 +66,8 @@ internal sealed class TestNode : IAsyncDisposable
     /// <param name="clock">The node's clock.</param>
     /// <param name="loggers">Disposed with the node.</param>
     /// <param name="needsTokens">Whether callers must present an API token.</param>
-    public TestNode(TestClock clock, ILoggerFactory loggers, bool needsTokens = false)
+    /// <param name="featureLevel">Default: the newest.</param>
+    public TestNode(TestClock clock, ILoggerFactory loggers, bool needsTokens = false, int? featureLevel = null)
     {
         _clock = clock;
         _leaderClock = new PausableClock(clock);
@@ -85,7 +86,7 @@ internal sealed class TestNode : IAsyncDisposable
         var clusterId = Guid.NewGuid();
         _status = new NodeStatus(new NodeAlerts(Name, clock, loggers.CreateLogger<NodeAlerts>()), new DiskState(clock));
         _peers = new PeerTable(self.Settings, clock, tls: null) { GetClusterId = () => clusterId };
-        _node = NewReplica(self, store, silence);
+        _node = NewReplica(self, store, silence, featureLevel);
         _route = new LeaderRouter(_node, _status, _peers, _log);
         var reports = new NodeReportBuilder(self, _node, _status, _peers, _log);
         var transfer = new LeadershipTransfer(self, _status.Alerts, _peers, _log, reports);
@@ -151,6 +152,8 @@ internal sealed class TestNode : IAsyncDisposable
     public MemoryLog Log => _log;
 
     public NodeAlerts Alerts => _status.Alerts;
+
+    public Replica Replica => _node;
 
     public int OpenWaitCount => _status.OpenWaitRequestCount;
 
@@ -282,7 +285,7 @@ internal sealed class TestNode : IAsyncDisposable
         };
     }
 
-    private Replica NewReplica(LocalNode self, MemoryStore store, TimeProvider silence)
+    private Replica NewReplica(LocalNode self, MemoryStore store, TimeProvider silence, int? featureLevel)
     {
         var replica = new Replica(self, _status)
         {
@@ -299,7 +302,7 @@ internal sealed class TestNode : IAsyncDisposable
             new LeaderOptions
             {
                 RequiresApiTokens = self.Settings.RequiresApiTokens,
-                Bootstrap = new ClusterBootstrap(self, _peers),
+                Bootstrap = new ClusterBootstrap(self, _peers, featureLevel),
                 FireTimeCalculator = new ScheduleCalendar(updatesTimeZones: true),
                 BulkStepSource = new BulkSearch(replica),
                 SessionClock = silence,

@@ -135,6 +135,33 @@ public sealed class TestHostStepTests : IAsyncLifetime
         Assert.Equal("""{"tint":"Green"}"""u8, step.Value.Span);
     }
 
+    [Theory]
+    [InlineData(0, "Green")]
+    [InlineData(71, "Green")]
+    [InlineData(72, "none")]
+    public async Task A_job_waits_for_its_signal_or_its_timeout_and_then_sleeps(int hours, string expected)
+    {
+        var job = await RunAsync(async (job, stop) =>
+        {
+            var draft = await job.StepAsync("draft", () => Note("draft", new string('x', 200_000)), stop);
+            var paint = await job.WaitForSignalAsync<Paint>("paint", TimeSpan.FromDays(3), stop);
+            await job.SleepAsync("dry", TimeSpan.FromHours(1), stop);
+            return $"{paint?.Color.ToString() ?? "none"}{draft}";
+        });
+        Assert.Equal("paint", job.WaitsForSignal);
+
+        await _sched.AdvanceAsync(TimeSpan.FromHours(hours));
+        var late = await Record.ExceptionAsync(
+            () => Jobs.SignalAsync(job.Id, "paint", new Paint(Color.Green), Cancelled));
+        await _sched.AdvanceAsync(TimeSpan.FromMinutes(59));
+        Assert.True((await Jobs.GetAsync(job.Id, Cancelled)).IsSuspended);
+        await _sched.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(expected + new string('x', 200_000), await Jobs.GetResultAsync<string>(job.Id, Cancelled));
+        Assert.Equal(expected == "none" ? ErrorReasons.SignalTooLate : null, ((SchedException?)late)?.Reason);
+        Assert.Equal((1, "draft"), ((await Jobs.GetAsync(job.Id, Cancelled)).Attempts, Assert.Single(_notes.Take())));
+    }
+
     [Fact]
     public async Task A_job_with_one_attempt_fails_before_its_first_step()
     {

@@ -12,10 +12,10 @@ internal sealed class SecuredNode : IAsyncDisposable
 {
     private readonly HttpClient _http;
 
-    public SecuredNode()
+    public SecuredNode(int? featureLevel = null)
     {
         var clock = new TestClock(new DateTimeOffset(2026, 3, 24, 20, 0, 0, TimeSpan.Zero));
-        Node = new TestNode(clock, new LoggerFactory(), needsTokens: true);
+        Node = new TestNode(clock, new LoggerFactory(), needsTokens: true, featureLevel);
         _http = Node.ConnectHttp();
     }
 

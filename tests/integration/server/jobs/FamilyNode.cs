@@ -18,9 +18,9 @@ internal sealed class FamilyNode(SecuredNode secured, JsonApi admin, JsonApi app
 
     private JobService.JobServiceClient Jobs => new(Node.ConnectAsAdministrator());
 
-    public static async Task<FamilyNode> StartAsync()
+    public static async Task<FamilyNode> StartAsync(int? featureLevel = null)
     {
-        var secured = new SecuredNode();
+        var secured = new SecuredNode(featureLevel);
         return new FamilyNode(
             secured, await secured.TokenAsync("admin", Role.Admin), await secured.TokenAsync("app", Role.App));
     }
@@ -55,7 +55,8 @@ internal sealed class FamilyNode(SecuredNode secured, JsonApi admin, JsonApi app
     }
 
     public async Task<JsonNode> PollAsync(string queue) =>
-        (await app.MustAsync($"POST /v1/queues/{queue}:poll", "{'capabilities': ['saved_state']}"))["jobs"]![0]!;
+        (await app.MustAsync($"POST /v1/queues/{queue}:poll", "{'capabilities': ['saved_state', 'steps']}"))
+        ["jobs"]![0]!;
 
     public async Task<string> LeaseAsync(string queue) => (string)(await PollAsync(queue))["lease"]!;
 

@@ -27,6 +27,32 @@ public sealed partial class OutboxTests
         Assert.Equal(expected, string.Join(" | ", requests));
     }
 
+    [Fact]
+    public void Signals_follow_their_job_in_commit_order_and_a_late_one_is_discarded()
+    {
+        using var shop = Start();
+        var sent = new List<string>();
+        Commit(shop, static jobs =>
+        {
+            jobs.Enqueue(new OrderPlaced(1), new() { Id = "a" });
+            jobs.Signal("a", "ok", 1);
+        });
+        Commit(shop, static jobs => jobs.Signal("a", "ok", 2));
+        shop.Cluster.Serve = call =>
+        {
+            sent.Add((call.Request<object>() as V1.SignalJobRequest)?.Value.ToStringUtf8() ?? "job");
+            return sent.Count == 1 ? throw FakeCluster.Error(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded)
+                : sent[^1] == "2" ? throw FakeCluster.Error(StatusCode.FailedPrecondition, ErrorReasons.SignalTooLate)
+                : sent[^1] == "1" ? new V1.SignalJobResponse()
+                : Accept(call);
+        };
+
+        Assert.Throws<SchedException>(() => Relay(shop));
+        Relay(shop);
+
+        Assert.Equal(("job job 1 2", 0), (string.Join(' ', sent), Count("sched_outbox")));
+    }
+
     [Theory]
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, 0)]
     [InlineData(StatusCode.NotFound, ErrorReasons.QueueNotFound, 1)]

@@ -47,6 +47,23 @@ public sealed partial class FamilyViewTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_job_that_waits_for_a_signal_takes_one_from_its_page_as_text()
+    {
+        var step = new V1.Step { Name = "<ok>", State = V1.StepState.StepWaiting };
+        await Workers.SaveStepAsync(
+            new() { Lease = (await _node.LeaseAsync("docs")).Lease, Number = 1, Step = step, Signal = new() },
+            cancellationToken: Stop);
+        Assert.Contains("/jobs/doc?ask=signal", DashboardNode.LinksOf(await _node.ReadAsync("/jobs/doc")));
+
+        await _node.PressAsync("/jobs/doc", ("do", "signal"), ("signal", "<ok>"), ("value", "[\"<blink>\"]"));
+
+        var page = await _node.ReadAsync("/jobs/doc");
+        Assert.Equal(JobState.Ready, (await _node.Client.GetAsync("doc", Stop)).State);
+        Assert.Contains("&lt;blink&gt;", page, StringComparison.Ordinal);
+        Assert.DoesNotMatch("<ok>|<blink>|ask=signal", page);
+    }
+
+    [Fact]
     public async Task A_finished_child_links_to_its_parent_and_a_finished_parent_to_its_family()
     {
         await RunChildrenAsync(await _node.LeaseAsync("docs"), "ocr", 1);
