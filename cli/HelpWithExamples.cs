@@ -204,7 +204,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               SCHED_HEADER_NAME    for each header of the job
               TRACEPARENT, TRACESTATE
                                    the W3C trace context of the job, if it has one
-              SCHED_RESULT_FILE    path of a file for the job's result, up to 4 KiB
+              SCHED_RESULT_FILE    path of a file for the job's result, up to 256 KiB
               SCHED_STATE_FILE     path of a file with the state that an earlier attempt saved; it is empty if none did
               SCHED_STEP           the step that was saved with that state
               SCHED_STATE_SOCKET   used by 'schedctl job save'

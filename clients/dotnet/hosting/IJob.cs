@@ -54,7 +54,7 @@ public interface IReturns<TResult>;
 
 /// <summary>Like <see cref="IJob{T}"/>, for a handler that returns a result.</summary>
 /// <typeparam name="TMessage">The message, which is stored as JSON.</typeparam>
-/// <typeparam name="TResult">The result, up to 4 KiB as JSON. It commits together with the job's success.</typeparam>
+/// <typeparam name="TResult">The result, up to 256 KiB as JSON. It commits together with the job's success.</typeparam>
 /// <example>
 /// <code>
 /// var quote = await jobs.EnqueueAsync(new Quote(6), new() { Id = "request-17" });

@@ -377,73 +377,29 @@ public static class ErrorReasons
     /// <summary>Whether a client repeats the request; null if the reason is empty or unknown.</summary>
     internal static bool? IsRetryable(string reason) => reason switch
     {
-        InvalidField => false,
-        PayloadTooLarge => false,
-        RequestTooLarge => false,
-        DueOutOfRange => false,
-        JobIdReused => false,
-        JobNotFound => false,
-        QueueNotFound => false,
-        NamespaceNotFound => false,
-        AlreadyFinished => false,
-        LeaseLost => false,
-        AlreadyAcked => false,
-        SessionExpired => false,
-        NoLeader => true,
-        CommitUnknown => true,
-        LogFull => false,
-        Overloaded => true,
-        LimitReached => false,
-        NotSupported => false,
-        Stopping => true,
-        NotLeader => false,
-        MessageTooLarge => false,
-        InternalError => false,
-        InvalidState => false,
-        LeaseNotOwned => false,
-        UniqueConflict => false,
-        ScheduleNotFound => false,
-        EtagMismatch => false,
-        NeverFires => false,
-        MemberExists => false,
-        MemberNotFound => false,
-        CannotJoin => false,
-        WouldLoseQuorum => false,
-        ChangeInProgress => false,
-        DiskFull => false,
-        ApplyFailed => true,
-        RequestSkipped => false,
-        DiskHung => true,
-        BulkOperationNotFound => false,
-        NoClockQuorum => false,
-        NoCheckpoint => true,
-        ClusterPaused => true,
-        QuotaExceeded => false,
-        NotEmpty => false,
-        WorkerNotFound => false,
-        TokenRequired => false,
-        TokenInvalid => false,
-        PermissionDenied => false,
-        TokenNotFound => false,
-        AlertNotFound => false,
-        ChannelNotFound => false,
-        UnknownMethod => false,
-        BatchNotFound => false,
-        BatchDone => false,
-        BatchExists => false,
-        RecordCorrupt => false,
-        MemoryFull => false,
-        CalendarNotFound => false,
-        CalendarInUse => false,
-        OwnedByOtherSet => false,
-        UnknownField => false,
-        FeatureNotEnabled => false,
-        DependencyCycle => false,
-        ChildrenChanged => false,
-        FamilyTooLarge => false,
-        StepsTooLarge => false,
-        SignalTooLate => false,
-        TooManySignals => false,
+        InvalidField or PayloadTooLarge or RequestTooLarge
+            or DueOutOfRange or JobIdReused or JobNotFound
+            or QueueNotFound or NamespaceNotFound or AlreadyFinished
+            or LeaseLost or AlreadyAcked or SessionExpired
+            or LogFull or LimitReached or NotSupported
+            or NotLeader or MessageTooLarge or InternalError
+            or InvalidState or LeaseNotOwned or UniqueConflict
+            or ScheduleNotFound or EtagMismatch or NeverFires
+            or MemberExists or MemberNotFound or CannotJoin
+            or WouldLoseQuorum or ChangeInProgress or DiskFull
+            or RequestSkipped or BulkOperationNotFound or NoClockQuorum
+            or QuotaExceeded or NotEmpty or WorkerNotFound
+            or TokenRequired or TokenInvalid or PermissionDenied
+            or TokenNotFound or AlertNotFound or ChannelNotFound
+            or UnknownMethod or BatchNotFound or BatchDone
+            or BatchExists or RecordCorrupt or MemoryFull
+            or CalendarNotFound or CalendarInUse or OwnedByOtherSet
+            or UnknownField or FeatureNotEnabled or DependencyCycle
+            or ChildrenChanged or FamilyTooLarge or StepsTooLarge
+            or SignalTooLate or TooManySignals => false,
+        NoLeader or CommitUnknown or Overloaded
+            or Stopping or ApplyFailed or DiskHung
+            or NoCheckpoint or ClusterPaused => true,
         _ => null,
     };
 

@@ -121,7 +121,7 @@ public sealed class JobInfo(V1.Job message)
     /// <summary>Labels for display and filtering.</summary>
     public IReadOnlyDictionary<string, string> Labels => Proto.Spec.Labels.AsReadOnly();
 
-    /// <summary>The result that the handler returned with its success, up to 4 KiB.</summary>
+    /// <summary>The result that the handler returned with its success, up to 256 KiB.</summary>
     public ReadOnlyMemory<byte> Result => Proto.Result.Memory;
 
     /// <summary>True if the result exceeded its size limit, so that <see cref="Result"/> is only its start.</summary>

@@ -118,8 +118,8 @@ public sealed class WorkerRunTests : IDisposable
     public async Task Output_truncated_inside_a_character_stays_valid_text()
     {
         _rules = new CommandOptions { KeepsOutput = true };
-        var result = await RunAsync("seq 90000 | sed 's/.*/\u5B8C/' | tr -d '\\n'");
-        Assert.Equal(new string('\u5B8C', JobResult.MaxResultBytes / 3), result.Output.ToStringUtf8());
+        var result = await RunAsync("seq 3000 | sed 's/.*/\u5B8C/' | tr -d '\\n'");
+        Assert.Equal(new string('\u5B8C', 4_096 / 3), result.Output.ToStringUtf8());
     }
 
     [Fact]
