@@ -228,14 +228,14 @@ public enum ResultCode : byte
     Suspended = 77,
 
     /// <summary>The job would exceed <see cref="Limits.MaxStepsPerJob"/> or the size of its values.</summary>
-    StepsTooLarge = 80,
+    StepsTooLarge = 78,
 
     /// <summary>The job has a signal with this name and another value.</summary>
-    AlreadySignalled = 81,
+    AlreadySignalled = 79,
 
     /// <summary>The job's wait for this signal has ended without it.</summary>
-    SignalTimedOut = 82,
+    SignalTimedOut = 80,
 
     /// <summary>The job would exceed <see cref="Limits.MaxEarlySignalsPerJob"/> or the size of its signals.</summary>
-    TooManySignals = 83,
+    TooManySignals = 81,
 }

@@ -169,8 +169,10 @@ internal sealed class Observations
             // A requeue is rejected for reasons that are not visible in the job, such as a quota.
             var done = History.Calls.Find(call => call.Response is BulkOperation { State: BulkState.BulkDone } bulk
                 && bulk.Id == request.Id && (bulk.Requeue is null || bulk.Rejected == 0));
+
+            // Children and follow-ups inherit the label, and may have existed in time.
             foreach (var job in Jobs.Where(job => job.Spec.Labels.GetValueOrDefault(Labels.Group) == group
-                && job.Submissions[0].Call.Start < last.End))
+                && (job.Submissions is [] || job.Submissions[0].Call.Start < last.End)))
             {
                 var isSelected = done is not null && job.Accepted < first.Start;
                 AddChange(job, isSelected ? change with { Confirmed = done!.End } : change);

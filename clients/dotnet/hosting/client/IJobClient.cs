@@ -178,7 +178,7 @@ public interface IJobClient : IJobWriter
     /// <typeparam name="TResult">The result type of the job's handler.</typeparam>
     /// <param name="id">The job's ID.</param>
     /// <param name="cancellationToken">Ends the wait. The job continues.</param>
-    /// <exception cref="JobResultException">The job did not succeed, or its result exceeded 4 KiB.</exception>
+    /// <exception cref="JobResultException">The job did not succeed, or its result exceeded 256 KiB.</exception>
     /// <exception cref="System.Text.Json.JsonException">The result has another type.</exception>
     Task<TResult> GetResultAsync<TResult>(string id, CancellationToken cancellationToken = default);
 

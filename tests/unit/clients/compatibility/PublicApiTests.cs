@@ -32,8 +32,16 @@ public sealed class PublicApiTests
         var releases = Directory.GetFiles(directory);
 
         Assert.NotEmpty(releases);
-        Assert.All(releases, path => Assert.Empty(File.ReadLines(path).Where(IsStable).Except(api)));
+        Assert.All(releases, path => Assert.Empty(
+            File.ReadLines(path).Where(IsStable).Except(api).Where(line => !api.Any(now => IsRaisedLimit(line, now)))));
     }
+
+    [Theory]
+    [InlineData("const A.MaxBytes = 8 -> int", true)]
+    [InlineData("const A.MaxBytes = 2 -> int", false)]
+    [InlineData("const A.MaxItems = 8 -> int", false)]
+    public void A_maximum_may_only_rise(string now, bool isCompatible) =>
+        Assert.Equal(isCompatible, IsRaisedLimit("const A.MaxBytes = 4 -> int", now));
 
     [Theory]
     [InlineData("A\nA.Run() -> void", "A.Stop() -> void", false)]
@@ -54,6 +62,12 @@ public sealed class PublicApiTests
         Assert.NotEqual(Obligations(typeof(IReleased)), Obligations(typeof(IWithAbstract)));
         Assert.NotEqual(Obligations(typeof(object)), Obligations(typeof(WithRequired)));
     }
+
+    private static bool IsRaisedLimit(string released, string now) =>
+        released.Contains(".Max", StringComparison.Ordinal)
+        && (released.Split(" = "), now.Split(" = ")) is ([var name, var before], [var same, var after]) && name == same
+        && int.TryParse(before.Replace(" -> int", "", StringComparison.Ordinal), out var lower)
+        && int.TryParse(after.Replace(" -> int", "", StringComparison.Ordinal), out var higher) && higher > lower;
 
     private static bool IsStable(string line) =>
         !Previews.Any(preview => line.Contains(preview, StringComparison.Ordinal));

@@ -54,10 +54,10 @@ internal sealed class SavedSteps(JobContext job)
     /// <summary>Reads the steps of earlier attempts, unless it has done so.</summary>
     public async Task LoadAsync()
     {
-        for (var index = 0; !_isLoaded; _isLoaded = index == 0)
+        for (var page = new V1.ListStepsResponse(); !_isLoaded; _isLoaded = page.NextIndex == 0)
         {
-            var page = await job.ListStepsAsync(index);
-            (index, _mustAsk) = (page.NextIndex, _mustAsk || page.ShortOfSpace);
+            page = await job.ListStepsAsync(page.NextIndex);
+            _mustAsk = _mustAsk || page.ShortOfSpace;
             foreach (var step in page.HasRawState ? throw job.Unreadable("the job's raw state", null) : page.Steps)
             {
                 _steps[step.Name] = step;
