@@ -62,8 +62,8 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
     // Returns whether the step is progress.
     private static bool AddStep(ModelSavedState saved, SaveStep step)
     {
-        var replaced = saved.Steps is [.., var last] && last.Step == step.Step ? last : null;
-        saved.Steps.RemoveRange(saved.Steps.Count - (replaced is null ? 0 : 1), replaced is null ? 0 : 1);
+        SaveStep[] replaced = [.. saved.Steps.TakeLast(1).Where(last => last.Step == step.Step)];
+        saved.Steps.RemoveRange(saved.Steps.Count - replaced.Length, replaced.Length);
         saved.Steps.Add(step with { Value = step.Value.ToArray() });
         if (step.Status == StepStatus.AwaitsSignal)
         {
@@ -72,7 +72,7 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
 
         return step.Status is StepStatus.Finished or StepStatus.AwaitsSignal
             || (step is { Suspension: null, Value.IsEmpty: false }
-                && replaced?.Value.Span.SequenceEqual(step.Value.Span) != true);
+                && !replaced.Any(last => last.Value.Span.SequenceEqual(step.Value.Span)));
     }
 
     private ResultCode CodeAfter(LeaseRef lease) => state.FamilyWaitAfter(lease) is var wait
@@ -124,7 +124,7 @@ internal sealed class SaveRules(ModelState state, AdmissionRules admission)
         var saved = run.Saved!;
         var isProgress = save is SaveState raw
             ? raw is { WithoutProgress: false, Suspension: null } && !raw.State.Span.SequenceEqual(saved.State)
-            : save.Step != "" && AddStep(saved, (SaveStep)save);
+            : save.Step.Length > 0 && AddStep(saved, (SaveStep)save);
         if (isProgress)
         {
             ModelState.NoteProgress(run);

@@ -172,5 +172,5 @@ public sealed class StepApiTests
     private Task<string> RejectAsync(FamilyNode node, string lease, string fields) =>
         node.App.ReasonAsync($"POST /v1/leases/{lease}/steps", Numbered(fields));
 
-    private string Numbered(string fields) => $"{{'number': {++_number}{(fields == "" ? "" : ", ")}{fields}}}";
+    private string Numbered(string fields) => $"{{'number': {++_number}{(fields is "" ? "" : ", ")}{fields}}}";
 }

@@ -32,8 +32,9 @@ public sealed class PublicApiTests
         var releases = Directory.GetFiles(directory);
 
         Assert.NotEmpty(releases);
-        Assert.All(releases, path => Assert.Empty(
-            File.ReadLines(path).Where(IsStable).Except(api).Where(line => !api.Any(now => IsRaisedLimit(line, now)))));
+        Assert.All(releases, path => Assert.All(
+            File.ReadLines(path).Where(IsStable).Except(api),
+            line => Assert.True(api.Any(now => IsRaisedLimit(line, now)), $"Removed or changed: {line}")));
     }
 
     [Theory]

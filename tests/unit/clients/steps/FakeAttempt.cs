@@ -142,7 +142,7 @@ internal sealed class FakeAttempt(string savedState = "")
 
     private V1.ServerMessage NewLease()
     {
-        var lease = new V1.Lease { JobSeq = 7, Attempt = 1, Id = "job-1", Type = "t", HasSaved = savedState != "" };
+        var lease = new V1.Lease { JobSeq = 7, Attempt = 1, Id = "job-1", Type = "t", HasSaved = savedState is not "" };
         return new() { Leases = new() { FirstToken = 1, Queue = "q", Namespace = "ns", Leases = { lease } } };
     }
 
