@@ -125,6 +125,26 @@ public sealed class ChildrenApiTests
         Assert.Null((await node.GetAsync((await node.GetAsync(children[1].Spec.Id)).FollowedBy)).ChildOf);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task A_worker_with_fingerprints_can_change_its_payloads_and_need_not_report_failures(int level)
+    {
+        await using var node = await StartAsync(featureLevel: level);
+        static string GroupOf(char build) => $"{{'name': 'g', 'count': 1, 'hash': '{new string(build, 32)}', "
+            + $"'fingerprint_base64': 'AQ==', 'jobs': [{Children(1)[0]}]}}";
+        await node.RunAsync(await node.StartJobAsync("p"), GroupOf('1'));
+        await node.WorkAsync("c", "{'fail': 'no'}");
+        var lease = await node.LeaseAsync("p");
+
+        var response = await node.App.MustAsync($"POST /v1/leases/{lease}/children", GroupOf('2'));
+        await node.AckAsync(lease, "{'fail': 'its own error'}");
+        await node.Admin.MustAsync("POST /v1/jobs:requeue", "{'ids': 'p'}");
+
+        Assert.Equal((Finished, true), ((string?)response["state"], (bool?)response["payloads_changed"]));
+        Assert.Equal(JobState.Ready, Assert.Single(await node.ListFamilyAsync("p")).State);
+    }
+
     [Fact]
     public async Task Children_and_follow_ups_inherit_the_labels_that_fit_beside_their_own()
     {
