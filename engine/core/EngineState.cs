@@ -19,7 +19,7 @@ internal sealed class EngineState : IDisposable
         Undo = new UndoTable(Context, Queues);
         Pins = new PinTable(Context, Queues, Undo);
         Waits = new WaitTable(Context, Queues, Pins);
-        SavedStates = new SavedStateTable(Context, Records, Queues, Waits, Pins);
+        SavedStates = new SavedStateTable(Context, Records, Queues, Waits, Pins, Answers);
         Claims = new ClaimTable(Context, Queues, Waits);
         Precedence = new PrecedenceTable(Context);
         StateReserve = new ReservePool(Context, FamilyLimit.SavedStates, SavedStates.CountUsage);

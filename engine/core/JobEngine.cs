@@ -68,7 +68,7 @@ public sealed partial class JobEngine : IDisposable
         SaveHandler = new SaveHandler(
             entry, runs, queues, ready, batches, waits, savedStates, families, claims, precedence, _admission,
             transitions, lookup);
-        SignalHandler = new(runs, queues, history, waits, savedStates, families, state.Answers, transitions);
+        SignalHandler = new(runs, queues, history, waits, savedStates, families, transitions);
         AttemptAnnotator = new AttemptAnnotator(reads, runs, history);
         ChildrenHandler = new(runs, queues, savedStates, families, claims, _admission, transitions, lookup);
         ChildStepHandler = new ChildStepHandler(entry, families, JobMutationHandler);

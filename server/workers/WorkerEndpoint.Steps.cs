@@ -96,7 +96,7 @@ internal sealed partial class WorkerEndpoint
         var steps = StateSteps.Parse(row?.State ?? default) ?? [];
         try
         {
-            var state = StateSteps.Write(steps, step);
+            var state = step is null && row is { HasState: true } ? row.State : StateSteps.Write(steps, step);
             ApiErrors.ThrowIf(state.Length > Limits.MaxSavedStateBytes ? ResumeErrors.StepsTooLargeForLevel() : null);
             return new Engine.SaveState(ToLeaseRef(lease), request.Number, state, step?.Name ?? row?.Step ?? "")
             {

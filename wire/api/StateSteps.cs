@@ -72,8 +72,8 @@ public static class StateSteps
         return buffer.WrittenMemory;
     }
 
-    /// <summary>Keeps the last step with each name, in the place of the first.</summary>
-    public static IEnumerable<Step> Fold(IEnumerable<Step> steps) =>
+    // Keeps the last step with each name, in the place of the first.
+    private static IEnumerable<Step> Fold(IEnumerable<Step> steps) =>
         steps.GroupBy(static step => step.Name, static (_, versions) => versions.Last());
 
     private static Step ParseStep(JsonElement step) => Array.IndexOf(Statuses, step[1].GetString()) is > 0 and var state

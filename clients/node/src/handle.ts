@@ -186,7 +186,8 @@ export class JobHandle<Result = unknown> {
    * job has finished. `metadata.cause` says which.
    */
   async signal(name: string, value?: unknown): Promise<void> {
-    const body = { name: nonEmptyText(name, "The signal's name"), value: encodeSignal(value) };
+    const json = Buffer.from(encodeSignal(value));
+    const body = { name: nonEmptyText(name, "The signal's name"), value_base64: json.toString("base64") };
     await this.#transport.request("POST", `${jobPath(this.id)}:signal`, { body });
   }
 

@@ -23,8 +23,8 @@ public sealed record ChildGroupView(
     /// <summary>The total size of the results of the children that have succeeded at feature level 3.</summary>
     public long ResultBytes { get; init; }
 
-    /// <summary>Whether the parent gets results of more than 4 KiB uncut.</summary>
-    public bool ReturnsWholeResults => ResultBytes <= Limits.MaxResultBytesPerGroup;
+    /// <summary>Whether the parent gets its large results uncut. Each is stored with an extra byte.</summary>
+    public bool ReturnsWholeResults => ResultBytes <= Limits.MaxResultBytesPerGroup + Count;
 
     /// <summary>The children that were created, by their current state.</summary>
     public ChildCounts Current { get; init; }

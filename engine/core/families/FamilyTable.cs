@@ -110,6 +110,7 @@ internal sealed partial class FamilyTable(
         ReleaseCapacity(seq, ns);
         if (!state.IsFinalFailure())
         {
+            savedStates.RememberSignals(seq);
             Forget(seq, cancelsChildren: state == RunState.Cancelled);
         }
     }

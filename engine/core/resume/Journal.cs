@@ -37,7 +37,8 @@ public sealed record Journal
     /// <summary>How many signals the run has waited for, whether they had arrived or not.</summary>
     public int AwaitedSignalCount { get; init; }
 
-    internal long SignalBytes => Signals.Sum(static signal => signal.Bytes);
+    /// <summary>The total size of the signals' values.</summary>
+    public long SignalBytes => Signals.Sum(static signal => signal.Bytes);
 
     internal long QuotaBytes => StepBytes + SignalBytes + ((long)(StepCount + Signals.Length) * BytesPerRecord);
 

@@ -7,7 +7,8 @@ namespace Sched.Engine;
 /// again: while it is live, or dead and retained. The values themselves are in the store.
 /// </summary>
 internal sealed partial class SavedStateTable(
-    ApplyContext entry, EntryRecordCache records, QueueTable queues, WaitTable waits, PinTable pins) : ISnapshotPart
+    ApplyContext entry, EntryRecordCache records, QueueTable queues, WaitTable waits, PinTable pins,
+    AnswerTable answers) : ISnapshotPart
 {
     private readonly SortedSet<(uint Namespace, long Seq)> _seqsByNamespace = [];
 
@@ -93,6 +94,20 @@ internal sealed partial class SavedStateTable(
         Put(row with { Journal = journal with { Signals = signals } });
     }
 
+    /// <summary>Keeps an answer for each signal of a run that is finishing, because its sender may repeat it.</summary>
+    public void RememberSignals(long seq)
+    {
+        var row = Find(seq);
+        foreach (var signal in (row?.Journal?.Signals ?? []).Where(static signal => signal.Bytes > 0))
+        {
+            answers.Record(row!.NamespaceNumber, HashSignal(seq, signal), new ItemResult(ResultCode.Duplicate, seq));
+        }
+    }
+
+    /// <summary>Whether a run had this signal when it finished, within the last hour.</summary>
+    public bool HadSignal(SendSignal signal) =>
+        answers.Find(HashSignal(signal.Seq, ValueSummary.Of(signal.Name, signal.Value.Span))) is not null;
+
     /// <summary>Removes the row of a run that cannot run again, if it has one.</summary>
     public void Remove(long seq)
     {
@@ -141,6 +156,9 @@ internal sealed partial class SavedStateTable(
         new(pair.Key, fields.Version == 2
             ? SerializeWithoutGroups(ref fields, pair.Value)
             : SavedStateView.Serialize(ref fields, pair.Value));
+
+    private static ulong HashSignal(long seq, ValueSummary signal) =>
+        HashMixer.CombineAll(seq, signal.ComputeStateHash());
 
     private void ChargeUntilCompacted(SavedStateView row)
     {

@@ -13,7 +13,6 @@ internal sealed class SignalHandler(
     WaitTable waits,
     SavedStateTable savedStates,
     FamilyTable families,
-    AnswerTable answers,
     RunTransitions transitions)
 {
     public ResultCode Send(SendSignal signal)
@@ -28,7 +27,6 @@ internal sealed class SignalHandler(
         var row = savedStates.Find(seq)
             ?? new SavedStateView(seq, ns!.Number) { Ancestors = families.GetPath(seq)[..^1] };
         savedStates.PutSignal(row, signal.Name, signal.Value);
-        answers.Record(row.NamespaceNumber, ComputeAnswerHash(signal), new ItemResult(ResultCode.Duplicate, seq));
         runs.NotifyWatchers(seq);
         if (isAwaited)
         {
@@ -62,7 +60,7 @@ internal sealed class SignalHandler(
         // The signal itself may have let the job finish before its sender got the response.
         if (!runs.IsLive(signal.Seq) && !history.HasDeadPayload(signal.Seq))
         {
-            return answers.Find(ComputeAnswerHash(signal))?.Code ?? ResultCode.AlreadyFinished;
+            return savedStates.HadSignal(signal) ? ResultCode.Duplicate : ResultCode.AlreadyFinished;
         }
 
         var journal = savedStates.Find(signal.Seq)?.Journal ?? Journal.Empty;
@@ -74,7 +72,9 @@ internal sealed class SignalHandler(
                 : ResultCode.AlreadySignalled;
         }
 
-        return journal.SignalBytes + signal.Value.Length > Limits.MaxValueBytesPerJob ? ResultCode.TooManySignals
+        // Signals that no wait will use must not keep out the awaited one, so it has as much room again.
+        return journal.SignalBytes + signal.Value.Length > Limits.MaxValueBytesPerJob * (isAwaited ? 2 : 1)
+                ? ResultCode.TooManySignals
             : isAwaited ? ResultCode.Done
             : journal.Signals.Length - journal.AwaitedSignalCount >= Limits.MaxEarlySignalsPerJob
                 ? ResultCode.TooManySignals
@@ -88,7 +88,4 @@ internal sealed class SignalHandler(
         && journal.FindSignal(journal.WaitingStep) is >= 0 and var index && journal.Signals[index].Bytes == 0
             ? journal.WaitingStep
             : null;
-
-    private static ulong ComputeAnswerHash(SendSignal signal) =>
-        HashMixer.CombineAll(signal.Seq, ValueSummary.Of(signal.Name, signal.Value.Span).ComputeStateHash());
 }

@@ -15,11 +15,9 @@ namespace Sched.Server.Jobs;
 /// <param name="row">The job's row.</param>
 internal sealed class StepReader(Replica node, SavedStateView row)
 {
-    private const int MaxPageBytes = 1 << 20;
+    private const int MaxPageBytes = 512 * 1024;
     private const int MaxShownBytes = 1_024;
-
-    // However many these are, their values have at most 4 MiB.
-    private const int RecordsPerRead = 64;
+    private const int MaxRecordsPerRead = 64;
 
     private int StepCount => row.Journal?.StepCount ?? 0;
 
@@ -30,14 +28,13 @@ internal sealed class StepReader(Replica node, SavedStateView row)
         var (page, bytes) = (new ListStepsResponse { Steps = { inState ?? [] }, HasRawState = inState is null }, 0);
         await foreach (var record in ReadAsync(ValueKind.Step, Enumerable.Range(0, StepCount).Skip(firstIndex)))
         {
-            if (bytes >= MaxPageBytes)
-            {
-                page.NextIndex = record.Key.Index;
-                break;
-            }
-
             page.Steps.Add(await ToStepAsync(record));
             bytes += page.Steps[^1].CalculateSize();
+            if (bytes >= MaxPageBytes && record.Key.Index + 1 < StepCount)
+            {
+                page.NextIndex = record.Key.Index + 1;
+                break;
+            }
         }
 
         return page;
@@ -59,21 +56,16 @@ internal sealed class StepReader(Replica node, SavedStateView row)
         var state = await ReadStateAsync();
         (message.SavedState, message.Step) = (Wrap(state), row.Step);
         message.WaitsForSignal = node.Host.Read(engine => engine.SavedStates.FindAwaitedSignal(row.RunSeq)) ?? "";
-        var steps = ParseState(state) ?? [];
+        var steps = (ParseState(state) ?? []).ConvertAll(Summarize);
         await foreach (var record in ReadAsync(ValueKind.Step, Enumerable.Range(0, StepCount)))
         {
-            steps.Add(await ToStepAsync(record));
+            steps.Add(Summarize(await ToStepAsync(record)));
         }
 
         var sleepingStep = node.Host.Read(engine => engine.Waits.FindSuspension(row.RunSeq))
             is { HasEnded: false, Targets: [] } ? row.Journal?.WaitingStep : null;
-        message.Steps.Add(StateSteps.Fold(steps).Select(step => new JobStep
-        {
-            Name = step.Name,
-            State = step.Name == sleepingStep ? StepState.StepWaiting : step.State,
-            Value = CopyStart(step.Value.Memory),
-            ValueBytes = step.Value.Length,
-        }));
+        message.Steps.Add(steps.GroupBy(static step => step.Name, static (_, versions) => versions.Last()));
+        message.Steps.FirstOrDefault(step => step.Name == sleepingStep)?.State = StepState.StepWaiting;
         var received = (row.Journal?.Signals ?? []).Index().Where(static each => each.Item.Bytes > 0);
         await foreach (var signal in ReadAsync(ValueKind.Signal, received.Select(static each => each.Index)))
         {
@@ -82,6 +74,14 @@ internal sealed class StepReader(Replica node, SavedStateView row)
                 new JobSignal { Name = signal.Name, Value = CopyStart(value), ValueBytes = value.Length });
         }
     }
+
+    private static JobStep Summarize(Step step) => new()
+    {
+        Name = step.Name,
+        State = step.State,
+        Value = CopyStart(step.Value.Memory),
+        ValueBytes = step.Value.Length,
+    };
 
     private static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
@@ -113,7 +113,9 @@ internal sealed class StepReader(Replica node, SavedStateView row)
 
     private async IAsyncEnumerable<ValueRecord> ReadAsync(ValueKind kind, IEnumerable<int> indexes)
     {
-        foreach (var keys in indexes.Select(index => row.GetKey(kind, index)).Chunk(RecordsPerRead))
+        // The sizes of single records are unknown, so only a job with few bytes in all is read in large chunks.
+        var isSmall = row.Journal is null || row.Journal.StepBytes + row.Journal.SignalBytes <= MaxPageBytes;
+        foreach (var keys in indexes.Select(index => row.GetKey(kind, index)).Chunk(isSmall ? MaxRecordsPerRead : 1))
         {
             var records = await node.RecordReader.ReadValuesAsync(keys);
             foreach (var record in records.Where(static each => each.Key != default))

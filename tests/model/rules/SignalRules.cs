@@ -8,12 +8,12 @@ internal sealed class SignalRules(ModelState state)
     private const long AnswerMs = 3_600_000;
 
     private readonly ReturnTransitions _moves = new(state);
-    private readonly Dictionary<(long Seq, string Name, string Value), long> _acceptedMs = [];
 
     public void Check(SendSignal signal, Result result)
     {
-        var (run, key) = (state.Runs[signal.Seq], (signal.Seq, signal.Name, Convert.ToHexString(signal.Value.Span)));
-        var isRepeat = _acceptedMs.TryGetValue(key, out var acceptedMs) && state.SteadyMs < acceptedMs + AnswerMs;
+        var run = state.Runs[signal.Seq];
+        var isRepeat = !run.State.IsFinalFailure() && state.SteadyMs < run.EndedMs + AnswerMs
+            && signal.Value.Span.SequenceEqual(run.Saved?.Signals.GetValueOrDefault(signal.Name));
         var afterTheEnd = isRepeat ? ResultCode.Duplicate : ResultCode.AlreadyFinished;
 
         // The engine chooses when it purges a dead run whose retention has ended.
@@ -28,7 +28,6 @@ internal sealed class SignalRules(ModelState state)
         }
 
         var isAwaited = IsAwaited(run, signal.Name);
-        _acceptedMs[key] = isRepeat ? acceptedMs : state.SteadyMs;
         state.Waits.AddSavedState(run.Path);
         run.Saved!.Signals[signal.Name] = signal.Value.ToArray();
         if (isAwaited)

@@ -35,7 +35,7 @@ public sealed class CutShortCommandTests : IDisposable
 
     public CutShortCommandTests()
     {
-        var spec = new JobSpec { Body = new byte[Limits.MaxPayloadBytes] };
+        var spec = new JobSpec { Body = new byte[64 * 1024] };
         NewJob[] jobs = [.. Enumerable.Range(0, Count).Select(i => Block.GetJob(i) with { Spec = spec })];
         jobs[^1] = jobs[^1] with
         {

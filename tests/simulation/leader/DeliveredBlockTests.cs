@@ -9,7 +9,7 @@ public sealed class DeliveredBlockTests
     [Fact]
     public void Redelivered_leases_are_split_to_fit_the_message_size_limit()
     {
-        var block = BlockOf(FencingToken.None, Enumerable.Repeat(Limits.MaxPayloadBytes, 40).Prepend(0));
+        var block = BlockOf(FencingToken.None, Enumerable.Repeat(Limits.MaxPayloadBytes / 4, 40).Prepend(0));
 
         var parts = block.SplitForRedelivery().ToList();
 
@@ -22,7 +22,7 @@ public sealed class DeliveredBlockTests
     [Fact]
     public void A_block_with_its_own_token_range_is_not_split()
     {
-        var block = BlockOf(new FencingToken(7), Enumerable.Repeat(Limits.MaxPayloadBytes, 40));
+        var block = BlockOf(new FencingToken(7), Enumerable.Repeat(Limits.MaxPayloadBytes / 4, 40));
 
         Assert.Same(block, Assert.Single(block.SplitForRedelivery()));
     }

@@ -16,7 +16,8 @@ public sealed class LargeRequestTests : IDisposable
     private const int Items = Limits.MaxJobsPerSubmit;
     private const int MaxEntryBytes = 262_144;
 
-    private static readonly byte[] Payload = new byte[Limits.MaxPayloadBytes];
+    // Several of these fit into an entry.
+    private static readonly byte[] Payload = new byte[64 * 1024];
 
     private readonly FaultFreeLeader _leader = new(new PeriodicCalendar(3_600_000));
     private readonly List<AppliedEntry> _entries = [];
@@ -79,6 +80,17 @@ public sealed class LargeRequestTests : IDisposable
         {
             Spec = new JobSpec { Key = Encoding.UTF8.GetBytes(key), Body = body, Unique = rule },
         };
+    }
+
+    [Fact]
+    public void Each_of_the_largest_jobs_enlarges_its_entry_only_by_what_it_needs()
+    {
+        var job = new NewJob { Spec = new JobSpec { Body = new byte[Limits.MaxPayloadBytes] } };
+
+        var results = Propose(new SubmitJobs("default", ["q"], [job, job, job])).Result.Items;
+
+        Assert.Equal([1, 2, 3], results.Select(static item => item.RunSeq));
+        Assert.InRange(_leader.Log.LongestEntry, MaxEntryBytes, MaxEntryBytes + 8_192);
     }
 
     [Fact]

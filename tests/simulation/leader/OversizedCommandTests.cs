@@ -12,7 +12,7 @@ public sealed class OversizedCommandTests
     public void A_command_that_is_larger_than_a_log_entry_is_an_invalid_request()
     {
         using var leader = new FaultFreeLeader();
-        var key = new AlertKey("default", new string('x', EntryWriter.MaxBytes), "");
+        var key = new AlertKey("default", new string('x', EntryWriter.MaxEnlargedBytes), "");
 
         var error = Assert.Throws<CommandTooLargeException>(
             () => leader.Run(() => leader.Runtime.ProposeAsync("test", new SilenceAlert(key, IsSilenced: true))));

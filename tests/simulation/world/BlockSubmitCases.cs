@@ -127,9 +127,9 @@ internal static class BlockSubmitCases
         {
             Others = new() { OnDead = new() { Type = "next" } },
         }),
-        ("payload too large", new(new() { Payload = Bytes(65_537) }, ErrorReasons.PayloadTooLarge, "payload")),
+        ("payload too large", new(new() { Payload = Bytes(262_145) }, ErrorReasons.PayloadTooLarge, "payload")),
         ("payload too large with its follow-up", new(
-            new() { Payload = Bytes(64_000), OnDead = new() { Type = "next", Payload = Bytes(2_000) } },
+            new() { Payload = Bytes(261_000), OnDead = new() { Type = "next", Payload = Bytes(2_000) } },
             ErrorReasons.PayloadTooLarge, "payload")),
         ("due out of range", new(new() { Delay = Decade + Decade + Decade + Decade }, ErrorReasons.DueOutOfRange)),
         ("dues that pass the last timestamp", new(

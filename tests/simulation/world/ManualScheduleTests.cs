@@ -78,7 +78,7 @@ public sealed class ManualScheduleTests
         Simulator.World.Play(async script =>
         {
             Assert.Null(await PutAsync(script, NewSpec()));
-            var tooLarge = TriggerAsync(script, "1", new string('x', (64 * 1024) - 3));
+            var tooLarge = TriggerAsync(script, "1", new string('x', (256 * 1024) - 3));
             Assert.Equal(ErrorReasons.PayloadTooLarge, await ReasonOfAsync(tooLarge));
 
             await new V1.QueueService.QueueServiceClient(script.Client.Invoker).PutNamespaceAsync(

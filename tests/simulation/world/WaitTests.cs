@@ -231,7 +231,7 @@ public sealed class WaitTests
         Assert.Equal((JobState.Succeeded, isTruncated), (predecessor.State, predecessor.IsResultTruncated));
         Assert.Equal(isTruncated, Record.Exception(() => predecessor.EnsureResult()) is JobResultException);
         var followUp = await next.Task;
-        Assert.Equal(result[..JobResult.MaxResultBytes], followUp.PredecessorResult.ToArray());
+        Assert.Equal(isTruncated ? result[..4_096] : result, followUp.PredecessorResult.ToArray());
         Assert.Equal(isTruncated, followUp.IsPredecessorResultTruncated);
     });
 

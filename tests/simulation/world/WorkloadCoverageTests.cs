@@ -13,7 +13,10 @@ public sealed class WorkloadCoverageTests
     private static readonly (string Reason, string[] Methods)[] Omissions =
     [
         ("The feeds' workers call it, and the history has their handlers instead.",
-            ["Work", "PollJobs", "AckLease", "AckLeases", "SaveState", "RunChildren", "RenewSession", "SendOutput"]),
+            [
+                "Work", "PollJobs", "AckLease", "AckLeases", "SaveState", "SaveStep", "RunChildren", "RenewSession",
+                "SendOutput",
+            ]),
         ("The SDK sends the workload's SubmitJobs calls with one job this way.", ["SubmitJob"]),
         ("It is a submission with LATEST, which the workload makes through SubmitJobs.", ["SetJobByUniqueKey"]),
         ("It shares its code and its commands with CancelByUniqueKey, which the workload calls.",

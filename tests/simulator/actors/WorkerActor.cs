@@ -130,7 +130,6 @@ internal sealed partial class WorkerActor : IWorkerActor, IJobObserver
         ShutdownTimeout = TimeSpan.FromSeconds(2),
         ShutdownGrace = TimeSpan.FromMilliseconds(500),
         ReadsSavedState = !IsOld,
-        ReadsSteps = false,
         Observer = this,
     };
 

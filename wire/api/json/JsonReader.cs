@@ -141,7 +141,8 @@ public static partial class JsonReader
         // A JSON null leaves the field unset. The exception is a bytes field in a oneof, where null selects the field
         // with an empty value: {"success": null} completes a job without a result.
         if (property.Value.ValueKind == JsonValueKind.Null
-            && field.Field is not { FieldType: FieldType.Bytes, RealContainingOneof: not null })
+            && field.Field is not { FieldType: FieldType.Bytes, RealContainingOneof: not null }
+            && !JsonShape.IsJsonValue(field.Field))
         {
             return;
         }
@@ -201,7 +202,9 @@ public static partial class JsonReader
         }
         else if (field.FieldType == FieldType.Bytes)
         {
-            field.Accessor.SetValue(owner, isBase64 ? Base64(value, path) : Bytes(value, path));
+            field.Accessor.SetValue(owner, isBase64 ? Base64(value, path)
+                : JsonShape.IsJsonValue(field) ? ByteString.CopyFrom(JsonMarshal.GetRawUtf8Value(value))
+                : Bytes(value, path));
         }
         else
         {

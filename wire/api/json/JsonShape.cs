@@ -78,6 +78,8 @@ public sealed class JsonShape
 
     internal static bool IsText(FieldDescriptor field) => Has(field, JsonExtensions.JsonText);
 
+    internal static bool IsJsonValue(FieldDescriptor field) => Has(field, JsonExtensions.JsonValue);
+
     internal static bool IsPositive(FieldDescriptor field) => Has(field, JsonExtensions.JsonPositive);
 
     private static bool Has(FieldDescriptor field, Google.Protobuf.Extension<FieldOptions, bool> option) =>

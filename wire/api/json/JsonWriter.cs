@@ -72,6 +72,12 @@ public static class JsonWriter
     private static void WriteField(Utf8JsonWriter json, FieldDescriptor field, IMessage owner, bool isLine)
     {
         var value = field.Accessor.GetValue(owner);
+        if (value is ByteString exact && JsonShape.IsJsonValue(field))
+        {
+            json.WriteBase64String(field.Name + JsonShape.Base64Suffix, exact.Span);
+            return;
+        }
+
         if (value is ByteString bytes)
         {
             var isText = JsonShape.IsText(field) || HasOpaquePayload(owner)

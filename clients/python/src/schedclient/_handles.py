@@ -1,5 +1,6 @@
 """Handles of submitted jobs."""
 
+import base64
 from collections.abc import AsyncGenerator, AsyncIterator, Coroutine, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -75,7 +76,8 @@ class _Handle(Generic[R_co]):
         return self._core.watch(self._path, self._parse)
 
     def _signal(self, name: str, value: object) -> Coroutine[Any, Any, Json]:
-        return self._core.transport.call("POST", f"{self._path}:signal", {"name": name, "value": encode_signal(value)})
+        body = {"name": name, "value_base64": base64.b64encode(encode_signal(value).encode()).decode()}
+        return self._core.transport.call("POST", f"{self._path}:signal", body)
 
     async def _change(self, verb: str, fields: Json) -> JobState:
         response = await self._core.transport.call("POST", f"/v1/jobs:{verb}", {"ids": [self.id], **fields})

@@ -19,12 +19,17 @@ public sealed class StepApiTests
     private int _number;
 
     [Fact]
-    public async Task A_signal_wakes_its_job_and_only_its_own_value_can_be_repeated()
+    public async Task A_signal_wakes_its_job_despite_many_others_and_only_its_own_value_can_be_repeated()
     {
         await using var node = await StartAsync();
         Assert.True((bool)(await SaveAsync(node, await node.StartJobAsync("p"), Wait))["suspended"]!);
         var waiting = await node.GetAsync("p");
         Assert.Equal(("ok", node.Node.Now.AddHours(1)), (waiting.WaitsForSignal, waiting.DueAt.ToDateTimeOffset()));
+
+        foreach (var name in Enumerable.Range(0, 16))
+        {
+            await node.App.MustAsync("POST /v1/jobs/p:signal", $"{{'name': '{name}', 'value': '{Largest[2..]}'}}");
+        }
 
         Assert.Equal("", await SignalAsync(node.App, "{'by':1}"));
 
@@ -32,6 +37,21 @@ public sealed class StepApiTests
         var answer = await SaveAsync(node, (string)resumed["lease"]!, Wait);
         Assert.Equal((1, """{"by":1}"""), ((int)resumed["attempt"]!, (string?)answer["step"]!["value"]));
         Assert.Equal(("", "SIGNAL_TOO_LATE"), (await SignalAsync(node.App, "{'by':1}"), await SignalAsync(node.App)));
+    }
+
+    [Theory]
+    [InlineData("'42'", "\"42\"")]
+    [InlineData("''", "\"\"")]
+    [InlineData("false", "false")]
+    [InlineData("null", null)]
+    public async Task A_value_stays_the_JSON_that_was_sent_and_null_is_rejected(string sent, string? stored)
+    {
+        await using var node = await StartAsync();
+        await node.StartJobAsync("p");
+
+        Assert.Equal(stored is null ? "INVALID_FIELD" : "", await SignalAsync(node.App, sent));
+
+        Assert.Equal(stored, (await node.GetAsync("p")).Signals.SingleOrDefault()?.Value.ToStringUtf8());
     }
 
     [Fact]
@@ -92,7 +112,7 @@ public sealed class StepApiTests
             next = (int?)page["next_index"] ?? 0;
         }
 
-        Assert.Equal((16, 4), (values.Count(value => value == Largest), pages));
+        Assert.Equal((16, 8), (values.Count(value => value == Largest), pages));
     }
 
     [Theory]
@@ -119,6 +139,10 @@ public sealed class StepApiTests
     public async Task Steps_from_before_the_upgrade_share_4_KiB_and_continue_after_it()
     {
         await using var node = await StartAsync(featureLevel: 2);
+        var raw = await node.StartJobAsync("raw");
+        await node.App.MustAsync($"POST /v1/leases/{raw}/state", Numbered("'state': 'page-17'"));
+        await SaveAsync(node, raw, "");
+        Assert.Equal("page-17", (await node.GetAsync("raw")).SavedState.ToStringUtf8());
         var (lease, large) = (await node.StartJobAsync("p"), Finished("b", new string('1', 5_000)));
         await SaveAsync(node, lease, Finished("a", "7"));
         Assert.Equal("""{"steps":[["a","done",7]]}""", (await node.GetAsync("p")).SavedState.ToStringUtf8());

@@ -15,7 +15,7 @@ public sealed partial class LimitTests
         [nameof(Limits.MaxValueBytesPerJob)] = n => SavesSteps(Split(n)) || SendsSignals(Split(n)),
         [nameof(Limits.MaxEarlySignalsPerJob)] = n => SendsSignals([.. Enumerable.Repeat(1, (int)n)]),
         [nameof(Limits.MaxResultBytesPerGroup)] = n =>
-            new ChildGroupView(1, 1, 1, "g", 1, default) { ResultBytes = n }.ReturnsWholeResults,
+            new ChildGroupView(1, 1, 1, "g", 256, default) { ResultBytes = n + 256 }.ReturnsWholeResults,
         [nameof(Limits.MaxSavedStates)] = n => SavesAfter(n - 1, "other"),
         [nameof(Limits.MaxWaitReferences)] = n => InGroup(cluster =>
         {

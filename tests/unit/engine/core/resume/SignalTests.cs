@@ -83,6 +83,7 @@ public sealed class SignalTests : IDisposable
     public void A_repeat_gets_its_first_answer_for_an_hour_after_the_job_has_succeeded()
     {
         Send();
+        _cluster.Advance(7_200_000);
         _cluster.AckLease(Lease(), AckType.Success);
 
         Assert.Equal([ResultCode.Duplicate, ResultCode.AlreadyFinished], [Send(), Send("2")]);
