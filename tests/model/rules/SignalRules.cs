@@ -12,8 +12,8 @@ internal sealed class SignalRules(ModelState state)
     public void Check(SendSignal signal, Result result)
     {
         var run = state.Runs[signal.Seq];
-        var isRepeat = !run.State.IsFinalFailure() && state.SteadyMs < run.EndedMs + AnswerMs
-            && signal.Value.Span.SequenceEqual(run.Saved?.Signals.GetValueOrDefault(signal.Name));
+        var isRepeat = state.SteadyMs < run.AtEnd.SteadyMs + AnswerMs
+            && signal.Value.Span.SequenceEqual(run.AtEnd.Saved?.Signals.GetValueOrDefault(signal.Name));
         var afterTheEnd = isRepeat ? ResultCode.Duplicate : ResultCode.AlreadyFinished;
 
         // The engine chooses when it purges a dead run whose retention has ended.

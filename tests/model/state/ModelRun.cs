@@ -153,6 +153,9 @@ internal sealed class ModelRun
 
     public ModelSavedState? Saved { get; set; }
 
+    /// <summary>What the run had saved when it finished for good, and that time on the steady clock.</summary>
+    public (ModelSavedState? Saved, long SteadyMs) AtEnd { get; set; }
+
     /// <summary>The group of a child, until that group is dropped.</summary>
     public ModelGroup? Group { get; set; }
 

@@ -146,7 +146,7 @@ public sealed class GoldenTests
         { nameof(DrainSession), "3d 07000000" },
         { nameof(RecordCaughtInterruption), "3e 07000000 05 0900000000000000 01 65" },
         { nameof(GrantCapableLeases), "40 09000000 10 8002 808040 03" },
-        { nameof(SaveStep), "41 09000000 4d f103000000000000 03 046c6f6164 03 0137 01 00 e807 90a10f 80ade204" },
+        { nameof(SaveStep), "41 09000000 4d f103000000000000 03 046c6f6164 03 0137 01 00 e807 e807 90a10f 80ade204" },
         { nameof(DeferRun), "42 09000000 4d f103000000000000" },
         { nameof(SendSignal), "43 026e73 05 02676f 0137" },
     };
