@@ -23,7 +23,7 @@ internal static class SignalCommand
                 Namespace = context.RequestedNamespace,
                 Id = parsed.GetValue(id),
                 Name = parsed.GetValue(name),
-                Value = Read(environment, parsed.GetValue(value) ?? ""),
+                Value = Read(environment, parsed.GetValue(value)),
             };
             var response = await context.CallAsync(context.Jobs.SignalJobAsync(request, cancellationToken: stop));
             context.Printer.Result(
@@ -36,12 +36,14 @@ internal static class SignalCommand
         return command;
     }
 
-    private static ByteString Read(CliEnvironment environment, string value)
+    private static ByteString Read(CliEnvironment environment, string? value)
     {
         try
         {
-            return ByteString.CopyFrom(
-                SignalText.ToJson(value == "-" ? InputFile.ReadText(environment, value, "value") : value));
+            return value is null
+                ? ByteString.Empty
+                : ByteString.CopyFrom(
+                    SignalText.ToJson(value == "-" ? InputFile.ReadText(environment, value, "value") : value));
         }
         catch (FormatException error)
         {

@@ -83,8 +83,9 @@ public sealed class JobReader : IDisposable
     public void ReadAttempts(ReadOnlySpan<FencingToken> tokens, Span<AttemptRecord> found) =>
         _recordReader.Read(tokens, found, RecordKey.OfAttempt, AttemptRecordLayout.TryRead);
 
-    public void ReadValues(ReadOnlySpan<ValueKey> keys, Span<ValueRecord> found) =>
-        _recordReader.Read(keys, found, RecordKey.OfValue, ValueRecordLayout.TryRead);
+    public void ReadValues(ReadOnlySpan<ValueKey> keys, Span<ValueRecord> found, int maxBytes = int.MaxValue) =>
+        _recordReader.Read(keys, found, RecordKey.OfValue, (RecordKey key, ReadOnlySpan<byte> value, out ValueRecord it)
+            => ValueRecordLayout.TryRead(key, value, maxBytes, out it));
 
     public void ReadSessions(ReadOnlySpan<uint> numbers, Span<SessionRecord> found) =>
         _recordReader.Read(numbers, found, RecordKey.OfSession, SessionRecordLayout.TryRead);

@@ -27,7 +27,10 @@ internal sealed class CorruptionCheckingReader(
     public Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) =>
         ReadManyAsync(seqs, store.ReadOutcomesAsync, ReadOutcomeAsync, static end => end.Seq, IsOutcomeRecordRequired);
 
-    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => ReportIfCorruptAsync(ReadOrThrowIfLostAsync(keys));
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => ReadValuesAsync(keys, int.MaxValue);
+
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys, int maxBytes) =>
+        ReportIfCorruptAsync(ReadOrThrowIfLostAsync(keys, maxBytes));
 
     // Returns null on corruption, so that the caller falls back to ReadJobsAsync.
     public Task<BlockRecord[]?> ReadBlockSlicesAsync(long[] seqs) =>
@@ -78,9 +81,9 @@ internal sealed class CorruptionCheckingReader(
     }
 
     // A value is written before the engine shows its key, so a read cannot be too early.
-    private async Task<ValueRecord[]> ReadOrThrowIfLostAsync(ValueKey[] keys)
+    private async Task<ValueRecord[]> ReadOrThrowIfLostAsync(ValueKey[] keys, int maxBytes)
     {
-        var values = await store.ReadValuesAsync(keys);
+        var values = await store.ReadValuesAsync(keys, maxBytes);
         var lost = keys.Where((key, i) => values[i].Key == default && key.Kind != ValueKind.Result)
             .FirstOrDefault(key => host.Read(engine => engine.SavedStates.MustKeep(key)));
         return lost == default ? values : throw CorruptRecordException.ForMissingValue(lost);

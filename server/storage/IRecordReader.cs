@@ -6,9 +6,12 @@ namespace Sched.Server.Storage;
 /// <summary>Reads the store concurrently with the apply thread. Tasks can complete in any order.</summary>
 internal interface IRecordReader : IPayloadReader
 {
+    /// <summary>Reads values, and may omit what they have beyond <paramref name="maxBytes"/>.</summary>
+    Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys, int maxBytes) => ReadValuesAsync(keys);
+
     /// <summary>
     /// Like <see cref="IPayloadReader.ReadJobsAsync"/>, but keeps only the numbers, ID, due time and schedule template.
-    /// Use it for more than a few records, because a record can be nearly 100 KB.
+    /// Use it for more than a few records, because a record can exceed 500 KB.
     /// </summary>
     async Task<JobRecord[]> ReadWithoutSpecsAsync(long[] seqs)
     {

@@ -71,10 +71,12 @@ internal sealed class StoreReaders(StoreCheckpointPart part) : IRecordReader, ID
         return found;
     });
 
-    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => WithPooledReaderAsync(reader =>
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys) => ReadValuesAsync(keys, int.MaxValue);
+
+    public Task<ValueRecord[]> ReadValuesAsync(ValueKey[] keys, int maxBytes) => WithPooledReaderAsync(reader =>
     {
         var found = new ValueRecord[keys.Length];
-        reader.ReadValues(keys, found);
+        reader.ReadValues(keys, found, maxBytes);
         return found;
     });
 

@@ -31,6 +31,11 @@ internal static class Diagnostics
         + "run although nothing has failed. Catch a specific exception, or add 'when (error is not "
         + "OperationCanceledException)'.");
 
+    public static readonly DiagnosticDescriptor UnawaitedWait = New(
+        "SCHED007",
+        "A sleep or a wait is not awaited",
+        "Await '{0}' directly. It ends the handler, so nothing can run beside it. To limit a wait, pass its timeout.");
+
     private static DiagnosticDescriptor New(string id, string title, string message) =>
         new(id, title, message, "Sched", DiagnosticSeverity.Error, isEnabledByDefault: true);
 }

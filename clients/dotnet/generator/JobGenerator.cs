@@ -43,6 +43,11 @@ public sealed class JobGenerator : IIncrementalGenerator
                     static (node, _) => node is TryStatementSyntax { Catches.Count: > 0 }, CatchBlocks.Check)
                 .Where(static error => error is not null),
             static (output, error) => output.ReportDiagnostic(error!));
+        context.RegisterSourceOutput(
+            context.SyntaxProvider
+                .CreateSyntaxProvider(static (node, _) => UnawaitedWaits.IsCandidate(node), UnawaitedWaits.Check)
+                .Where(static error => error is not null),
+            static (output, error) => output.ReportDiagnostic(error!));
     }
 
     private static void CheckAttributes(IncrementalGeneratorInitializationContext context)

@@ -380,8 +380,8 @@ export class Sched {
    * @throws {SchedError} With the reason `SIGNAL_TOO_LATE` if another value came first, the wait has timed out, or the
    * job has finished. `metadata.cause` says which.
    */
-  async signal(id: JobRef, name: string, value?: unknown): Promise<void> {
-    await JobHandle.of(this.#transport, id).signal(name, value);
+  async signal(id: JobRef, name: string, ...value: [value?: unknown]): Promise<void> {
+    await JobHandle.of(this.#transport, id).signal(name, ...value);
   }
 
   /** Runs a dead job again, with a new set of attempts. It is not retried after a lost response. */

@@ -185,8 +185,13 @@ export class JobHandle<Result = unknown> {
    * @throws {SchedError} With the reason `SIGNAL_TOO_LATE` if another value came first, the wait has timed out, or the
    * job has finished. `metadata.cause` says which.
    */
-  async signal(name: string, value?: unknown): Promise<void> {
-    const json = Buffer.from(encodeSignal(value));
+  async signal(name: string, ...value: [value?: unknown]): Promise<void> {
+    // A missing property, as in `body.approved`, must not become the default, which approves.
+    if (value.length > 0 && value[0] === undefined) {
+      throw new TypeError("A signal's value cannot be undefined. Omit the argument to send true.");
+    }
+
+    const json = Buffer.from(encodeSignal(value[0]));
     const body = { name: nonEmptyText(name, "The signal's name"), value_base64: json.toString("base64") };
     await this.#transport.request("POST", `${jobPath(this.id)}:signal`, { body });
   }

@@ -35,11 +35,28 @@ describe("signals", { concurrency: 6 }, () => {
     await sched.call("POST", `/v1/jobs/${handle.id}:signal`, { name: "bare", value: "yes" });
     await assert.rejects(handle.signal("text", 42), { reason: "SIGNAL_TOO_LATE" });
     await assert.rejects(handle.signal("null", null), TypeError);
+    await assert.rejects(sched.signal(handle.id, "missing", undefined), TypeError);
     assert.deepEqual((await handle.get()).signals, Object.keys(expected));
     work(t, sched);
 
     await handle.result();
     assert.deepEqual((await read(`jobs/${handle.id}`)).history, []);
+  });
+
+  it("no step runs after a wait that was never awaited", async (t) => {
+    const { sched } = await connect();
+    let isPublished = false;
+    const publish = sched.job("publish", FAST_RETRY, async (_, job) => {
+      // Unlike `await`, this lets the call end without using its promise.
+      await new Promise((ended) => Promise.prototype.then.call(job.waitForSignal("approval"), ended));
+      await job.step("publish", () => (isPublished = true));
+    });
+    const handle = await publish.submit();
+    await handle.signal("approval", false);
+    work(t, sched);
+
+    await assert.rejects(handle.result(), /'approval' was never awaited/);
+    assert.equal(isPublished, false);
   });
 
   it("a sleep and a timeout each suspend the job once", async (t) => {

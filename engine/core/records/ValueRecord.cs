@@ -9,6 +9,9 @@ public readonly record struct ValueRecord(ValueKey Key, ReadOnlyMemory<byte> Val
     public string? Name { get; init; }
 
     public StepStatus Status { get; init; }
+
+    /// <summary>How many bytes are missing from <see cref="Value"/>, because only its start was read.</summary>
+    public int OmittedBytes { get; init; }
 }
 
 /// <summary>Identifies a <see cref="ValueRecord"/>. A key that has become obsolete is never used again.</summary>

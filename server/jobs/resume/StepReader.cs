@@ -19,6 +19,9 @@ internal sealed class StepReader(Replica node, SavedStateView row)
     private const int MaxShownBytes = 1_024;
     private const int MaxRecordsPerRead = 64;
 
+    // The next byte tells whether the cut splits a character.
+    private const int MaxReadBytesToShow = MaxShownBytes + 1;
+
     private int StepCount => row.Journal?.StepCount ?? 0;
 
     /// <summary>Returns a page of the steps of a running job.</summary>
@@ -41,14 +44,8 @@ internal sealed class StepReader(Replica node, SavedStateView row)
     }
 
     /// <summary>Returns the step of a wait that has ended, with the signal's value if that has ended it.</summary>
-    public async Task<Step> ReadSignalStepAsync(string name)
-    {
-        var index = row.Journal!.FindSignal(name);
-        var signal = index < 0 || row.Journal.Signals[index].Bytes == 0
-            ? default
-            : (await node.RecordReader.ReadValuesAsync([row.GetKey(ValueKind.Signal, index)]))[0];
-        return new Step { Name = name, State = StepState.StepFinished, Value = Wrap(signal.Value) };
-    }
+    public Task<Step> ReadSignalStepAsync(string name) =>
+        ToStepAsync(new ValueRecord { Name = name, Status = StepStatus.AwaitsSignal });
 
     /// <summary>Adds the raw state, and the starts of the steps' and signals' values.</summary>
     public async Task AddDetailsAsync(Job message)
@@ -56,37 +53,35 @@ internal sealed class StepReader(Replica node, SavedStateView row)
         var state = await ReadStateAsync();
         (message.SavedState, message.Step) = (Wrap(state), row.Step);
         message.WaitsForSignal = node.Host.Read(engine => engine.SavedStates.FindAwaitedSignal(row.RunSeq)) ?? "";
-        var steps = (ParseState(state) ?? []).ConvertAll(Summarize);
-        await foreach (var record in ReadAsync(ValueKind.Step, Enumerable.Range(0, StepCount)))
+        var steps = (ParseState(state) ?? [])
+            .ConvertAll(static step => Summarize(step.State, new(default, step.Value.Memory) { Name = step.Name }));
+        await foreach (var record in ReadAsync(ValueKind.Step, Enumerable.Range(0, StepCount), MaxReadBytesToShow))
         {
-            steps.Add(Summarize(await ToStepAsync(record)));
+            steps.Add(Summarize(GetState(record), await ResolveAsync(record, MaxReadBytesToShow)));
         }
 
         var sleepingStep = node.Host.Read(engine => engine.Waits.FindSuspension(row.RunSeq))
             is { HasEnded: false, Targets: [] } ? row.Journal?.WaitingStep : null;
         message.Steps.Add(steps.GroupBy(static step => step.Name, static (_, versions) => versions.Last()));
         message.Steps.FirstOrDefault(step => step.Name == sleepingStep)?.State = StepState.StepWaiting;
-        var received = (row.Journal?.Signals ?? []).Index().Where(static each => each.Item.Bytes > 0);
-        await foreach (var signal in ReadAsync(ValueKind.Signal, received.Select(static each => each.Index)))
+        var received = (row.Journal?.Signals ?? []).Index().Where(static each => each.Item.Bytes > 0)
+            .Select(static each => each.Index);
+        await foreach (var signal in ReadAsync(ValueKind.Signal, received, MaxReadBytesToShow))
         {
-            var value = signal.Value;
-            message.Signals.Add(
-                new JobSignal { Name = signal.Name, Value = CopyStart(value), ValueBytes = value.Length });
+            var it = Summarize(default, signal);
+            message.Signals.Add(new JobSignal { Name = it.Name, Value = it.Value, ValueBytes = it.ValueBytes });
         }
     }
 
-    private static JobStep Summarize(Step step) => new()
+    private static JobStep Summarize(StepState state, ValueRecord record) => new()
     {
-        Name = step.Name,
-        State = step.State,
-        Value = CopyStart(step.Value.Memory),
-        ValueBytes = step.Value.Length,
+        Name = record.Name,
+        State = state,
+        Value = ByteString.CopyFrom(Utf8Text.Cut(record.Value, MaxShownBytes).Span),
+        ValueBytes = record.Value.Length + record.OmittedBytes,
     };
 
     private static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
-
-    private static ByteString CopyStart(ReadOnlyMemory<byte> value) =>
-        ByteString.CopyFrom(Utf8Text.Cut(value, MaxShownBytes).Span);
 
     private async Task<ReadOnlyMemory<byte>> ReadStateAsync() =>
         row.StateKey is { } key ? (await node.RecordReader.ReadValuesAsync([key]))[0].Value : row.State;
@@ -102,22 +97,33 @@ internal sealed class StepReader(Replica node, SavedStateView row)
     private static StepState GetState(StepState saved, bool mayWait) =>
         saved == StepState.StepWaiting && !mayWait ? StepState.StepStarted : saved;
 
-    private async ValueTask<Step> ToStepAsync(ValueRecord record) => record.Status == StepStatus.AwaitsSignal
-        ? await ReadSignalStepAsync(record.Name!)
-        : new Step
-        {
-            Name = record.Name,
-            State = GetState((StepState)record.Status, mayWait: record.Name == row.Journal!.WaitingStep),
-            Value = Wrap(record.Value),
-        };
+    private StepState GetState(ValueRecord step) => step.Status == StepStatus.AwaitsSignal
+        ? StepState.StepFinished
+        : GetState((StepState)step.Status, mayWait: step.Name == row.Journal!.WaitingStep);
 
-    private async IAsyncEnumerable<ValueRecord> ReadAsync(ValueKind kind, IEnumerable<int> indexes)
+    private async Task<Step> ToStepAsync(ValueRecord step) => new()
+    {
+        Name = step.Name,
+        State = GetState(step),
+        Value = Wrap((await ResolveAsync(step, int.MaxValue)).Value),
+    };
+
+    // The value of a wait is in its signal's record.
+    private async ValueTask<ValueRecord> ResolveAsync(ValueRecord step, int maxBytes) =>
+        step.Status == StepStatus.AwaitsSignal
+        && row.Journal!.FindSignal(step.Name!) is >= 0 and var index && row.Journal.Signals[index].Bytes > 0
+            ? (await node.RecordReader.ReadValuesAsync([row.GetKey(ValueKind.Signal, index)], maxBytes))[0]
+                with { Name = step.Name }
+            : step;
+
+    private async IAsyncEnumerable<ValueRecord> ReadAsync(
+        ValueKind kind, IEnumerable<int> indexes, int maxBytes = int.MaxValue)
     {
         // The sizes of single records are unknown, so only a job with few bytes in all is read in large chunks.
         var isSmall = row.Journal is null || row.Journal.StepBytes + row.Journal.SignalBytes <= MaxPageBytes;
         foreach (var keys in indexes.Select(index => row.GetKey(kind, index)).Chunk(isSmall ? MaxRecordsPerRead : 1))
         {
-            var records = await node.RecordReader.ReadValuesAsync(keys);
+            var records = await node.RecordReader.ReadValuesAsync(keys, maxBytes);
             foreach (var record in records.Where(static each => each.Key != default))
             {
                 yield return record;

@@ -41,7 +41,7 @@ internal static class TargetWaitReason
             : $"It is waiting for the signal '{job.WaitsForSignal}'. "
                 + (end is null ? "The wait has no timeout. " : $"The wait times out {end}. ")
                 + $"To send it: {ShellCommand.Of(job.Namespace, "job signal")} "
-                + ShellCommand.Arguments([job.Spec.Id, job.WaitsForSignal]);
+                + ShellCommand.Arguments([job.Spec.Id, job.WaitsForSignal]) + " VALUE";
     }
 
     private static string ExplainFailedDependency(V1.Job job) =>

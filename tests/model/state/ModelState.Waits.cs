@@ -85,6 +85,7 @@ internal sealed partial class ModelState
         NoteFinishForFamily(run);
         if (!run.KeepsPayload)
         {
+            run.AtEnd = run.Saved is null ? run.AtEnd : (run.Saved, SteadyMs);
             Forget(run);
         }
     }

@@ -362,7 +362,6 @@ internal sealed partial class ModelState
         run.IsUnlistedOrphan = FeatureLevel < FeatureLevels.Version1 && Orphans.Contains(run);
         Enter(run, state);
         (run.FinishedMs, run.EndedMs) = (ClockMs, ClockMs - SteppedMs);
-        run.AtEnd = run.State.IsFinalFailure() || run.Saved is null ? run.AtEnd : (run.Saved, SteadyMs);
         run.Queue.KeepUntil(SteadyMs + (long)TimeSpan.FromHours(LongestHistoryHours).TotalMilliseconds);
         (run.HasFailed, run.IsDeleted) = (false, isDeleted);
         var failed = run.Queue.History.FailedHours is > 0 and var hours ? hours : 14 * 24;

@@ -171,7 +171,16 @@ public static class JsonWriter
         }
         else if (TryText(bytes, out var text))
         {
-            json.WriteString(name, text);
+            // In parts, because the writer reserves up to 18 bytes for each character that it is given.
+            const int PartChars = 2_048;
+            json.WritePropertyName(name);
+            var rest = text.AsSpan();
+            for (; rest.Length > PartChars; rest = rest[PartChars..])
+            {
+                json.WriteStringValueSegment(rest[..PartChars], isFinalSegment: false);
+            }
+
+            json.WriteStringValueSegment(rest, isFinalSegment: true);
         }
         else
         {

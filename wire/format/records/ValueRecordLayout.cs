@@ -30,11 +30,17 @@ public static class ValueRecordLayout
     /// <summary>
     /// Reads a record, and copies its contents. Returns false if it is corrupt or has another version.
     /// </summary>
-    public static bool TryRead(RecordKey key, ReadOnlySpan<byte> value, out ValueRecord record)
+    public static bool TryRead(RecordKey key, ReadOnlySpan<byte> value, out ValueRecord record) =>
+        TryRead(key, value, int.MaxValue, out record);
+
+    /// <summary>Reads a record, and copies at most this many bytes of its value.</summary>
+    public static bool TryRead(RecordKey key, ReadOnlySpan<byte> value, int maxBytes, out ValueRecord record)
     {
         var parser = new RecordParser(key, value, Version);
         var (status, name) = ((StepStatus)parser.Byte(), Encoding.UTF8.GetString(parser.Blob(parser.UInt16())));
-        record = new ValueRecord(key.Value, parser.Blob(parser.BytesLeft).ToArray()) { Name = name, Status = status };
+        var whole = parser.Blob(parser.BytesLeft);
+        var omitted = Math.Max(0, whole.Length - maxBytes);
+        record = new(key.Value, whole[..^omitted].ToArray()) { Name = name, Status = status, OmittedBytes = omitted };
         return !parser.IsBroken;
     }
 }

@@ -17,6 +17,9 @@ public sealed partial class JobContext
     /// <summary>The first event that ended the attempt; null if there is none.</summary>
     internal AttemptEnd? End => Volatile.Read(ref _end);
 
+    /// <summary>Whether a step has returned although a stopping worker had cancelled its token.</summary>
+    internal bool HasStepReturnedAfterStop { get; set; }
+
     /// <summary>The end of a sentence that tells an operator how to start this job over.</summary>
     internal string StartOverHint => $"run `schedctl job requeue {Id} --start-over`";
 
@@ -89,7 +92,7 @@ public sealed partial class JobContext
     /// <summary>Whether a call has thrown to interrupt the handler, which has then ended in another way.</summary>
     /// <param name="error">What the handler has thrown; null if it has returned.</param>
     internal bool HasCaughtInterruption(Exception? error) =>
-        End?.Error is OperationCanceledException && !IsInterruption(error);
+        HasStepReturnedAfterStop || (End?.Error is OperationCanceledException && !IsInterruption(error));
 
     /// <summary>Records a caught suspension or stop in the job's history, if the cluster can. Never throws.</summary>
     internal Task ReportCaughtInterruptionAsync() =>

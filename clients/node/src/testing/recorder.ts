@@ -105,7 +105,8 @@ export class Recorder {
     const operation = [method, collection, name && "NAME", verb].filter(Boolean).join(" ");
     if (["GET jobs NAME", "GET jobs NAME watch"].includes(operation)) return this.#describeFinished(name);
     if (operation === "POST jobs NAME signal") {
-      this.journalOf(name).receive(request.name, request.value, this.jobs.get(name)?.outcome?.status === SUCCEEDED);
+      const value = Buffer.from(request.value_base64, "base64").toString();
+      this.journalOf(name).receive(request.name, value, this.jobs.get(name)?.outcome?.status === SUCCEEDED);
       return {};
     }
 

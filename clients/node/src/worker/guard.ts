@@ -179,6 +179,10 @@ export class CallGuard {
       );
     }
 
+    for (const earlier of this.#unawaited) {
+      this.fail(`'${name}' started although '${earlier.name}' was never awaited. Await each step and call.`);
+    }
+
     if (this.#thrown !== undefined && this.#thrown !== name) {
       this.fail(
         `'${name}' started after '${this.#thrown}' had thrown an error, so a resume would run '${this.#thrown}' ` +

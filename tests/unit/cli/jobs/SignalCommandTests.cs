@@ -12,6 +12,8 @@ public sealed class SignalCommandTests
     [InlineData(" yes", "", "\"yes\"")]
     [InlineData(" -", "\uFEFF{\"by\": \"é\"}\r\n", "{\"by\": \"é\"}")]
     [InlineData(" -", "{by: 1}", null)]
+    [InlineData(" -", "\n", null)]
+    [InlineData(" False", "", null)]
     [InlineData(" -", "\u201Cyes\u201D", null)]
     public async Task A_value_is_JSON_or_plain_text_and_mistyped_JSON_is_not_sent(
         string argument, string input, string? expected)

@@ -267,6 +267,21 @@ public sealed class GeneratorTests
         Assert.Equal(isError ? ["SCHED006"] : [], faults.Select(static fault => fault.Id));
     }
 
+    [Theory]
+    [InlineData("var answer = job.WaitForSignalAsync<string>(\"a\")", true)]
+    [InlineData("await job.WaitForSignalAsync<bool>(\"a\").WaitAsync(TimeSpan.Zero)", true)]
+    [InlineData("await Task.WhenAny(job.SleepAsync(\"a\", TimeSpan.Zero))", true)]
+    [InlineData("var answer = await job.WaitForSignalAsync<bool>(\"a\").ConfigureAwait(false)", false)]
+    [InlineData("Func<Task> nap = () => job.SleepAsync(\"a\", TimeSpan.Zero)", false)]
+    public void A_sleep_or_a_wait_must_be_awaited_directly(string statement, bool isError)
+    {
+        var code = $$"""class Work { async Task Run(JobContext job) { await Task.Yield(); {{statement}}; } }""";
+
+        Generate(NewCompilation("Shop", Messages + code), out var faults);
+
+        Assert.Equal(isError ? ["SCHED007"] : [], faults.Select(static fault => fault.Id));
+    }
+
     [Fact]
     public void The_generator_has_the_same_time_zones_as_the_cluster()
     {

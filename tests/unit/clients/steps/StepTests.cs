@@ -290,12 +290,14 @@ public sealed partial class StepTests
         Assert.Equal(isInsideStep ? [State("['a','done']")] : [], attempt.States);
     }
 
-    [Fact]
-    public void A_step_that_returns_after_a_stop_is_not_finished_and_the_job_does_not_succeed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_step_that_returns_after_a_stop_is_not_finished_and_the_job_does_not_succeed(bool isCaught)
     {
         var attempt = new FakeAttempt(State(""));
 
-        var ending = attempt.Run((job, _) => Swallow(job.StepAsync(
+        var ending = attempt.Run((job, _) => CatchIf(isCaught, job.StepAsync(
             "a",
             async stop =>
             {
@@ -306,6 +308,7 @@ public sealed partial class StepTests
             CancellationToken.None)));
 
         Assert.Equal((AttemptEnding.Release, "a"), (ending, Assert.Single(_ran)));
+        Assert.True(attempt.HasReportedCaughtInterruption);
         Assert.Empty(attempt.Requests);
     }
 
@@ -339,6 +342,8 @@ public sealed partial class StepTests
         await Assert.ThrowsAsync<JobSuspendedException>(
             () => job.StepAsync("c", token => job.WaitForAsync(Other, null, token), stop));
     }
+
+    private static Task CatchIf(bool isCaught, Task call) => isCaught ? Swallow(call) : call;
 
     private static Task Throw() => throw new IOException("Not now.");
 

@@ -47,7 +47,8 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps steps)
     {
         var value = await RunBodyAsync(body, cancellationToken);
 
-        // A step that was asked to stop may have returned early.
+        // A step that was asked to stop may have returned early, or from its catch block.
+        _job.HasStepReturnedAfterStop |= _job.StopReason == StopReason.WorkerStopping;
         await _job.ThrowIfEndedOrStoppedAsync();
         cancellationToken.ThrowIfCancellationRequested();
         _job.RunSaveChecks();

@@ -79,7 +79,8 @@ class Recorder:
             case "POST", "jobs", id, "signal":
                 outcome = self.jobs[id]._outcome if id in self.jobs else None
                 has_finished = outcome is not None and outcome["status"] == SUCCEEDED
-                self.journals[id].receive(request["name"], request["value"], has_finished=has_finished)
+                value = base64.b64decode(request["value_base64"]).decode()
+                self.journals[id].receive(request["name"], value, has_finished=has_finished)
                 return {}
             case "POST", "batches":
                 return _describe(self._open_batch(core, request))
