@@ -30,7 +30,7 @@ interface Request extends WireGroupIdentity, ScheduleRequest, WireSuspension {
   on_finish?: WireJobSpec;
   pieces: [{ offset: string; data_base64: string }];
   step?: WireStep;
-  value: string;
+  value_base64: string;
   first_index: string;
 }
 
