@@ -274,9 +274,7 @@ export class Sched {
    * await sched.putSchedule("digest-17", digest.prepare({ customer: 17 }, { key: "17" }), { cron: "0 8 * * *" });
    */
   async putSchedule(name: string, job: JobTemplate | string, options: ScheduleOptions): Promise<void> {
-    const template = typeof job === "string" ? this.prepare(job) : job;
-    const spec = scheduleSpec(name, template, options, this.#submitMiddleware);
-    const schedules = [options.paused === false ? { ...spec, resume: true } : spec];
+    const schedules = [await this.#scheduleToPut(name, job, options)];
     await this.#transport.request("POST", "/v1/schedules", { body: { schedules } });
   }
 
@@ -451,6 +449,13 @@ export class Sched {
   /** Runs a worker as the whole process, which exits after a graceful shutdown on SIGTERM or SIGINT. */
   runWorker(options: WorkerOptions = {}): Promise<never> {
     return runAsProcess(this.#start(options, true), this.#logger);
+  }
+
+  // The outbox stores the same schedule.
+  async #scheduleToPut(name: string, job: JobTemplate | string, options: ScheduleOptions): Promise<WireScheduleSpec> {
+    const template = typeof job === "string" ? this.prepare(job) : job;
+    const spec = scheduleSpec(name, template, options, this.#submitMiddleware);
+    return options.paused === false ? { ...spec, resume: true } : spec;
   }
 
   #definitionOf(type: string): JobDefinition<unknown, unknown> {

@@ -129,12 +129,7 @@ export class JobDefinition<Payload, Result> {
    * order two calls for one unique key, await the first.
    */
   async setByUniqueKey(uniqueKey: string, payload: Payload, options: SetOptions = {}): Promise<JobHandle<Result>> {
-    setOptions(options, "options");
-    return this.submit(payload, {
-      ...options,
-      uniqueKey: nonEmptyText(uniqueKey, "The unique key"),
-      onConflict: "LATEST",
-    });
+    return this.submit(payload, withUniqueKey(uniqueKey, options));
   }
 
   /** Describes a job for `Sched.submitMany`, `Sched.schedule`, or the options `onSuccess`, `onDead` and `onFinish`. */
@@ -194,17 +189,26 @@ export class JobDefinition<Payload, Result> {
   }
 }
 
+/** Returns the options that make a job the only waiting job of a unique key. */
+export function withUniqueKey(uniqueKey: string, options: SetOptions): SubmitOptions {
+  setOptions(options, "options");
+  return { ...options, uniqueKey: nonEmptyText(uniqueKey, "The unique key"), onConflict: "LATEST" };
+}
+
 export function submitPrepared<Result>(
   services: DefinitionServices,
   jobs: Iterable<PreparedJob<Result>>,
 ): Promise<JobHandle<Result>[]> {
+  return submitAll(services, specsOf(services, jobs));
+}
+
+export function specsOf(services: DefinitionServices, jobs: Iterable<PreparedJob>): WireJobSpec[] {
   const expected = "a list with results of prepare()";
   if (typeof jobs !== "object" || !(Symbol.iterator in Object(jobs))) invalid("The jobs", expected, jobs);
-  const specs = Array.from(jobs, (job) => {
+  return Array.from(jobs, (job) => {
     if (!(job instanceof PreparedJob)) invalid("Each job", "the result of prepare()", job);
     return requireIdInBatch(job.toSubmission(services.submitMiddleware));
   });
-  return submitAll(services, specs);
 }
 
 async function submitAll<Result>(

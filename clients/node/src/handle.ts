@@ -186,14 +186,19 @@ export class JobHandle<Result = unknown> {
    * job has finished. `metadata.cause` says which.
    */
   async signal(name: string, ...value: [value?: unknown]): Promise<void> {
+    const body = await this.signalRequest(name, value);
+    await this.#transport.request("POST", `${jobPath(this.id)}:signal`, { body });
+  }
+
+  /** @internal Returns the request of `signal`, without the job's ID. The outbox stores it. */
+  async signalRequest(name: string, value: [value?: unknown]): Promise<object> {
     // A missing property, as in `body.approved`, must not become the default, which approves.
     if (value.length > 0 && value[0] === undefined) {
       throw new TypeError("A signal's value cannot be undefined. Omit the argument to send true.");
     }
 
     const json = Buffer.from(encodeSignal(value[0]));
-    const body = { name: nonEmptyText(name, "The signal's name"), value_base64: json.toString("base64") };
-    await this.#transport.request("POST", `${jobPath(this.id)}:signal`, { body });
+    return { name: nonEmptyText(name, "The signal's name"), value_base64: json.toString("base64") };
   }
 
   /** Runs a dead job again, with a new set of attempts. It is not retried after a lost response. */

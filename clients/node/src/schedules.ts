@@ -118,9 +118,13 @@ export async function changeSchedule(
   options: object,
 ): Promise<boolean> {
   type Changed = { results: [{ changed: { existed?: boolean } }] };
-  const body = { names: [nonEmptyText(name, "The schedule name")], ...CHANGE_OPTIONS[verb](options, "options") };
+  const body = changeRequest(verb, name, options);
   const { results } = await transport.request<Changed>("POST", `/v1/schedules:${verb}`, { body });
   return results[0].changed.existed ?? false;
+}
+
+export function changeRequest(verb: keyof typeof CHANGE_OPTIONS, name: string, options: object): object {
+  return { names: [nonEmptyText(name, "The schedule name")], ...CHANGE_OPTIONS[verb](options, "options") };
 }
 
 export async function backfillSchedule(

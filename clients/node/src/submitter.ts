@@ -76,16 +76,20 @@ export class Submitter {
     return responses;
   }
 
+  /** Completes `spec`, and passes its JSON to `send`, within the job's span. The outbox stores the same JSON. */
+  serialize<T>(spec: WireJobSpec, send: (json: string) => Promise<T>): Promise<T> {
+    spec.id ??= newId();
+    return traceSubmit(spec, () => send(JSON.stringify(spec)));
+  }
+
   async #enqueue(
     spec: WireJobSpec,
     queue: Submission[],
     fields: Pick<Submission, "deadline" | "call">,
   ): Promise<WireSubmitted> {
     const isGenerated = spec.id === undefined;
-    spec.id ??= newId();
     let timer: NodeJS.Timeout | undefined;
-    const response = await traceSubmit(spec, () => {
-      const json = JSON.stringify(spec);
+    const response = await this.serialize(spec, (json) => {
       return new Promise<WireSubmitted>((resolve, reject) => {
         const submission: Submission = { spec, json, failures: 0, isSettled: false, resolve, reject, ...fields };
         queue.push(submission);

@@ -115,8 +115,12 @@ class Core:
 
     def defer_submission(self, job: PreparedJob[Any]) -> Callable[[], object]:
         """Applies the middleware and encodes the job now. The returned function submits it."""
-        encoded = self._encode(self._apply_middleware(job))
+        encoded = self.serialize(job)
         return lambda: _accepted(self.submitter.submit(encoded))
+
+    def serialize(self, job: PreparedJob[Any]) -> bytes:
+        """Applies the middleware, and returns the JSON that a submission would send. The outbox stores it."""
+        return self._encode(self._apply_middleware(job))
 
     def submit_many(self, jobs: Iterable[PreparedJob[Any]], new_handle: HandleFactory[H]) -> list[H]:
         jobs = [self._apply_middleware(job) for job in jobs]

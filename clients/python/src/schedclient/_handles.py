@@ -76,8 +76,11 @@ class _Handle(Generic[R_co]):
         return self._core.watch(self._path, self._parse)
 
     def _signal(self, name: str, value: object) -> Coroutine[Any, Any, Json]:
-        body = {"name": name, "value_base64": base64.b64encode(encode_signal(value).encode()).decode()}
-        return self._core.transport.call("POST", f"{self._path}:signal", body)
+        return self._core.transport.call("POST", f"{self._path}:signal", self._signal_request(name, value))
+
+    def _signal_request(self, name: str, value: object) -> Json:
+        """Returns the request without the job's ID. The outbox stores it too."""
+        return {"name": name, "value_base64": base64.b64encode(encode_signal(value).encode()).decode()}
 
     async def _change(self, verb: str, fields: Json) -> JobState:
         response = await self._core.transport.call("POST", f"/v1/jobs:{verb}", {"ids": [self.id], **fields})

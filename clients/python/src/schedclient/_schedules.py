@@ -43,7 +43,7 @@ class ScheduleMethods:
         The job supplies the payload, the fairness key, the queue and the retries:
         ``sched.put_schedule("digest-17", digest.using(key="17").prepare(17), cron="0 8 * * *")``.
         """
-        _io.block_on(self._core.transport.call("POST", "/v1/schedules", _put_request(self._core, name, job, options)))
+        _io.block_on(self._core.transport.call("POST", "/v1/schedules", put_request(self._core, name, job, options)))
 
     def get_schedule(self, name: str) -> ScheduleInfo:
         """Returns a schedule, with its next and past runs."""
@@ -106,7 +106,7 @@ class AsyncScheduleMethods:
 
         The job supplies the payload, the fairness key, the queue and the retries.
         """
-        await _io.run(self._core.transport.call("POST", "/v1/schedules", _put_request(self._core, name, job, options)))
+        await _io.run(self._core.transport.call("POST", "/v1/schedules", put_request(self._core, name, job, options)))
 
     async def get_schedule(self, name: str) -> ScheduleInfo:
         """Returns a schedule, with its next and past runs."""
@@ -185,7 +185,7 @@ def schedule_spec(core: Core, name: str, job: PreparedJob[Any] | str, options: J
     return spec
 
 
-def _put_request(core: Core, name: str, template: JobTemplate, options: Mapping[str, Any]) -> Json:
+def put_request(core: Core, name: str, template: JobTemplate, options: Mapping[str, Any]) -> Json:
     """Runs on the caller's thread, which has the context variables that the middleware reads."""
     job = check_template("job", template)
     job = core._apply_middleware(core.prepare(job, None, {}) if isinstance(job, str) else job)
