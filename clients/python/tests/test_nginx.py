@@ -70,8 +70,8 @@ async def test_a_large_schedule_set_is_applied_and_pauses_only_undeclared_schedu
             await eventually(states, expected.__eq__)
 
     async def states() -> list[str]:
-        page = await sched.call("GET", f"/v1/schedules?labels.sched/set={name}")
-        return [each["state"] for each in page["schedules"]]
+        schedules = [each async for each in sched.list_schedules(labels={"sched/set": name})]
+        return [each.state for each in sorted(schedules, key=lambda each: each.name)]
 
     await deploy(range(30), ["ACTIVE"] * 30)
     await deploy(range(1, 31), ["PAUSED"] + ["ACTIVE"] * 30)

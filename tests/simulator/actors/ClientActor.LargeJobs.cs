@@ -9,20 +9,23 @@ internal sealed partial class ClientActor
 {
     private const string LargeJobsQueue = "large";
 
-    // More than one log entry may read.
-    private const int LargeJobCount = (Engine.Limits.MaxReadBytesPerEntry / Engine.Limits.MaxPayloadBytes) + 8;
-
     // Submits the jobs, and cancels them with one request.
     private async Task CancelLargeJobsAsync()
     {
         await RetryAsync(() => Queues.PutNamespaceAsync(new() { Name = _client.Namespace }).ResponseAsync);
         await RetryAsync(() => PutQueueAsync(LargeJobsQueue));
-        string[] ids = [.. Enumerable.Range(0, LargeJobCount).Select(static number => $"large-{number}")];
+        var bytes = _world.Options.StartsAtInitialLevel
+            ? Engine.Limits.MaxLevel2PayloadBytes
+            : Engine.Limits.MaxPayloadBytes;
+
+        // More than one log entry may read.
+        var count = (Engine.Limits.MaxReadBytesPerEntry / bytes) + 8;
+        string[] ids = [.. Enumerable.Range(0, count).Select(static number => $"large-{number}")];
         var job = new JobRequest
         {
             Type = "simulated",
             Queue = LargeJobsQueue,
-            Payload = new byte[Engine.Limits.MaxPayloadBytes],
+            Payload = new byte[bytes],
         };
         await Task.WhenAll(ids.Where(id => !_world.Jobs.IsAcknowledged(id))
             .Select(id => RetryAsync(() => SubmitAsync(job with { Id = id }))));
