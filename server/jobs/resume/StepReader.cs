@@ -109,12 +109,17 @@ internal sealed class StepReader(Replica node, SavedStateView row)
     };
 
     // The value of a wait is in its signal's record.
-    private async ValueTask<ValueRecord> ResolveAsync(ValueRecord step, int maxBytes) =>
-        step.Status == StepStatus.AwaitsSignal
-        && row.Journal!.FindSignal(step.Name!) is >= 0 and var index && row.Journal.Signals[index].Bytes > 0
-            ? (await node.RecordReader.ReadValuesAsync([row.GetKey(ValueKind.Signal, index)], maxBytes))[0]
-                with { Name = step.Name }
-            : step;
+    private async ValueTask<ValueRecord> ResolveAsync(ValueRecord step, int maxBytes)
+    {
+        var index = step.Status == StepStatus.AwaitsSignal ? row.Journal!.FindSignal(step.Name!) : -1;
+        if (index < 0 || row.Journal!.Signals[index].Bytes == 0)
+        {
+            return step;
+        }
+
+        var signals = await node.RecordReader.ReadValuesAsync([row.GetKey(ValueKind.Signal, index)], maxBytes);
+        return signals[0] with { Name = step.Name };
+    }
 
     private async IAsyncEnumerable<ValueRecord> ReadAsync(
         ValueKind kind, IEnumerable<int> indexes, int maxBytes = int.MaxValue)
