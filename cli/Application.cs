@@ -8,6 +8,7 @@ using Sched.Cli.Cluster;
 using Sched.Cli.Import;
 using Sched.Cli.Jobs;
 using Sched.Cli.Keys;
+using Sched.Cli.Outbox;
 using Sched.Cli.Queues;
 using Sched.Cli.Schedules;
 using Sched.Cli.Workers;
@@ -110,6 +111,7 @@ internal static class Application
             KeyCommands.New(globals, environment),
             NamespaceCommands.New(globals, environment),
             WorkerCommands.New(globals, environment),
+            OutboxCommands.New(globals, environment),
             ClusterCommands.New(globals, environment),
             BackupCommands.New(globals, environment),
             StatusCommand.New("status", globals, environment),

@@ -31,7 +31,8 @@ internal static class ExitCodes
           4    no node could serve the request in time; for 'cluster status': there is no leader
           5    job get --wait: not finished within --timeout or --attempts
           6    status: there are alerts; schedule check: it will not run;
-               cluster status --ok-to-stop: the cluster would lose quorum
+               cluster status --ok-to-stop: the cluster would lose quorum;
+               outbox status: a row is late or was rejected
           10   job get --wait: the job is DEAD; 11 CANCELLED; 12 EXPIRED; 13 UNKNOWN
                (schedule trigger --wait: the same as job get --wait --attempts 1)
           72   backup verify: the backup needs another version of Sched

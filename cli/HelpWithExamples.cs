@@ -22,6 +22,13 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
 
             Scripts need no login: they set SCHED_ENDPOINTS, and SCHED_TOKEN_FILE or SCHED_TOKEN.
             """,
+        ["outbox relay"] = """
+              export SCHED_OUTBOX_DATABASE=postgresql://shop@db.example.org/shop?sslmode=verify-full
+              schedctl outbox install
+              schedctl outbox relay --namespace shop
+
+            The password comes from the URL, PGPASSWORD or PGPASSFILE. Use the application's own API token.
+            """,
         ["job submit"] = """
               schedctl job submit --type send-mail --queue mail --payload 'hello' --due +5m
               schedctl job submit --type report --id report-2031-07 --due 2031-07-01T06:00:00Z

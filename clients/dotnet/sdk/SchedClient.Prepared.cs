@@ -9,23 +9,6 @@ public sealed partial class SchedClient
     // Kinds up to this value are reserved for later versions of the SDK. Any higher first byte is corrupt.
     private const byte MaxOperationKind = 63;
 
-    // The first byte of a prepared operation. The rest is the protobuf message.
-    private enum OperationKind : byte
-    {
-        Submit = 1,
-        CancelByKey = 2,
-        PutSchedule = 3,
-        DeleteSchedule = 4,
-        OpenBatch = 5,
-        AddToBatch = 6,
-        CloseBatch = 7,
-        PutKeyOverride = 8,
-        DeleteKeyOverride = 9,
-        PauseKey = 10,
-        ResumeKey = 11,
-        Signal = 12,
-    }
-
     /// <summary>
     /// Serializes a job for later submission with <see cref="ApplyPreparedAsync"/>, without sending anything. Use it
     /// to store the job in your own database transaction (the outbox pattern). Prefer a due time to a delay, because a

@@ -45,7 +45,10 @@ public sealed partial class PackageTests(ExternalProjectDir outside, ITestOutput
 
         await outside.RunAsync(directory, "publish", "--output", "published");
         Assert.Equal(
-            ["Sched.Calendar.dll", "Sched.Hosting.dll", "Sched.Sdk.dll", "Sched.Shared.dll", "Sched.Wire.Api.dll"],
+            [
+                "Sched.Calendar.dll", "Sched.Hosting.dll", "Sched.Relay.dll", "Sched.Sdk.dll", "Sched.Shared.dll",
+                "Sched.Wire.Api.dll",
+            ],
             Directory.GetFiles(Path.Combine(directory, "published"))
                 .Select(static file => Path.GetFileName(file))
                 .Where(static name => name.Contains("sched", StringComparison.OrdinalIgnoreCase))

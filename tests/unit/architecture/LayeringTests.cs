@@ -31,19 +31,25 @@ public sealed class LayeringTests
         ],
         ["clients/dotnet/sdk"] = ["wire/api", "wire/shared"],
         ["clients/dashboard"] = ["clients/dotnet/sdk", "wire/api", "wire/shared"],
+        ["clients/dotnet/relay"] = ["clients/dotnet/sdk", "wire/api", "wire/shared"],
         ["clients/dotnet/hosting"] =
         [
-            "clients/dotnet/generator", "clients/dotnet/sdk", "engine/calendar", "server", "wire/api", "wire/shared",
+            "clients/dotnet/generator", "clients/dotnet/relay", "clients/dotnet/sdk", "engine/calendar", "server",
+            "wire/api", "wire/shared",
         ],
         ["clients/dotnet/generator"] = [],
         ["clients/dotnet/aspire"] = ["clients/dotnet/hosting"],
         ["clients/dotnet/efcore"] = ["clients/dotnet/hosting"],
         ["clients/dotnet/testing"] =
         [
-            "clients/dotnet/hosting", "clients/dotnet/sdk", "engine/applier", "engine/calendar", "engine/core",
-            "engine/leader", "engine/store", "raft", "server", "wire/api",
+            "clients/dotnet/hosting", "clients/dotnet/relay", "clients/dotnet/sdk", "engine/applier", "engine/calendar",
+            "engine/core", "engine/leader", "engine/store", "raft", "server", "wire/api",
         ],
-        ["cli"] = ["clients/dotnet/sdk", "engine/calendar", "engine/disk", "platform", "wire/api", "wire/shared"],
+        ["cli"] =
+        [
+            "clients/dotnet/relay", "clients/dotnet/sdk", "engine/calendar", "engine/disk", "platform", "wire/api",
+            "wire/shared",
+        ],
         ["jepsen-style"] = ["clients/dotnet/sdk", "tests/blackbox", "tests/nodes", "tests/production", "wire/api"],
     };
 
@@ -99,7 +105,7 @@ public sealed class LayeringTests
         ["MySqlConnector"] = [],
         ["Nerdbank.MessagePack"] = ["clients/dotnet/aspire"],
         ["NodaTime"] = ["clients/dotnet/testing", "engine/calendar"],
-        ["Npgsql"] = [],
+        ["Npgsql"] = ["cli"],
         ["Npgsql.EntityFrameworkCore.PostgreSQL"] = [],
         ["OpenTelemetry"] = ["server"],
         ["OpenTelemetry.Exporter.OpenTelemetryProtocol"] = ["server"],

@@ -23,6 +23,7 @@ public sealed partial class VersionTests
     [InlineData("docs/operate/containers.md", "image: localhost/sched:{0}\n")]
     [InlineData("docs/operate/containers.md", "--from=localhost/sched:{0} ")]
     [InlineData("docs/operate/kubernetes.md", "sched-{0}-linux-x64-image.tar")]
+    [InlineData("deploy/compose/outbox.yaml", "image: localhost/sched:{0}\n")]
     [InlineData("deploy/compose/compose.yaml", "image: localhost/sched:{0}\n")]
     [InlineData("deploy/compose/Dockerfile", "--from=localhost/sched:{0} ")]
     [InlineData("deploy/helm/Chart.yaml", "\nversion: {0}\nappVersion: {0}\n")]

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Sched.Hosting;
+using Sched.Sdk.Relay;
 using Sched.Tests.Architecture;
 using Sched.Tests.Nodes;
 using Xunit;

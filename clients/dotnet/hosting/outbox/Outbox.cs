@@ -1,11 +1,10 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography;
-using System.Text;
 using System.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 
 namespace Sched.Hosting;
 
@@ -16,18 +15,9 @@ namespace Sched.Hosting;
 internal sealed class Outbox(
     SchedClient client, SchedOptions settings, IServiceScopeFactory scopes, TimeProvider time) : IDisposable
 {
-    // How far the application's clock may be ahead of the cluster's before a start deadline changes a key's order.
-    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(2);
-
-    // Extending a longer start deadline could exceed the cluster's limit of a year.
-    private static readonly TimeSpan MaxExtendedDeadline = TimeSpan.FromDays(364);
-
     public IReadOnlyList<OutboxDatabase> Databases { get; } =
         [.. (settings.Outbox?.GetInvocationList() ?? []).Select(
-            connect => new OutboxDatabase((Func<IServiceProvider, DbConnection>)connect, scopes, NamespaceOf(client)))];
-
-    /// <summary>Returns the order hash of a batch's rows.</summary>
-    public static string HashOfBatch(string space, string name) => HashOf(space, "batch", name);
+            connect => NewDatabase((Func<IServiceProvider, DbConnection>)connect, scopes, NamespaceOf(client)))];
 
     public OutboxOperation NewSubmit(JobRequest request)
     {
@@ -71,7 +61,7 @@ internal sealed class Outbox(
 
         // The rows share an ID, so that an operator can discard the batch with one DELETE.
         var id = $"batch {name} {NewId()}";
-        var orderHash = HashOfBatch(NamespaceOf(client), name);
+        var orderHash = OutboxHash.OfBatch(NamespaceOf(client), name);
         return client.PrepareBatch(name, ToBatchJobs(jobs), onSuccess, onFinish).Select(
             prepared => new OutboxOperation(id, prepared, keyHash: null) { OrderHash = orderHash });
     }
@@ -221,6 +211,15 @@ internal sealed class Outbox(
     // explicit namespace, or startup fails.
     private static string NamespaceOf(SchedClient client) => client.Namespace.Length > 0 ? client.Namespace : "default";
 
+    private static OutboxDatabase NewDatabase(
+        Func<IServiceProvider, DbConnection> connect, IServiceScopeFactory scopes, string space) => new(
+        async use =>
+        {
+            await using var scope = scopes.CreateAsyncScope();
+            await use(connect(scope.ServiceProvider));
+        },
+        space);
+
     // Drivers do nothing if the connection is already enlisted in this transaction, and throw if it is in another.
     private static void Enlist(DbConnection connection, Transaction ambient)
     {
@@ -272,12 +271,7 @@ internal sealed class Outbox(
 
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
 
-    private string HashOf(string kind, string key) => HashOf(NamespaceOf(client), kind, key);
-
-    // Keys are stored as hashes, because the default collations of MySQL and SQL Server ignore case and trailing
-    // spaces, and would merge different keys.
-    private static string HashOf(string space, string kind, string key) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{space}\0{kind}\0{key}")));
+    private string HashOf(string kind, string key) => OutboxHash.Of(NamespaceOf(client), kind, key);
 
     /// <summary>Inserts the operations' rows, and creates the tables if they are missing.</summary>
     private async Task InsertAsync(
@@ -303,7 +297,7 @@ internal sealed class Outbox(
 
         foreach (var operation in operations.Where(each => !written.Contains(each)))
         {
-            var (position, transactionId, version) = await table.AddAsync(operation, cancellationToken);
+            var (position, transactionId, version) = await table.AddAsync(operation.ToRow(), cancellationToken);
             operation.Receipt = new OutboxReceipt(database, position, transactionId, hasEnded, version);
         }
 
@@ -362,24 +356,10 @@ internal sealed class Outbox(
             + "Connection(\"...\"). Use the same server name as the transaction's connection.");
     }
 
-    // Sets an absolute due time on a job with a delay or start deadline, so that time spent in the outbox does not
-    // extend them. Other jobs get their due time from the cluster, so a skewed local clock cannot delay them.
-    private JobRequest CountFromNow(JobRequest job) => job switch
-    {
-        { Due: not null } => job,
-        { Delay: { Ticks: > 0 } delay } => job with { Due = time.GetUtcNow() + delay, Delay = null },
-        { StartDeadline: null } => job,
-
-        // The key's next job would overtake a job that is not yet due on arrival. So the due time is backdated, and
-        // the start deadline is extended to end at the same time.
-        { Key: not null, StartDeadline: { Ticks: > 0 } deadline } => job with
-        {
-            Due = time.GetUtcNow() - MaxClockSkew,
-            Delay = null,
-            StartDeadline = deadline < MaxExtendedDeadline ? deadline + MaxClockSkew : deadline,
-        },
-        _ => job with { Due = time.GetUtcNow(), Delay = null },
-    };
+    private JobRequest CountFromNow(JobRequest job) => job.Due is null
+        && OutboxDueTime.Fix(time.GetUtcNow(), job.Delay, job.StartDeadline, job.Key is not null) is { } times
+            ? job with { Due = times.Due, Delay = null, StartDeadline = times.StartDeadline }
+            : job;
 
     // Changes the unique-key conflict mode from Replace to Latest. The cluster rejects Replace while the existing job
     // is running, and after the commit there is no caller to handle that error. With Latest, the new job waits for the

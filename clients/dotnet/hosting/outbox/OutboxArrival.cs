@@ -48,7 +48,8 @@ internal sealed class OutboxArrival(SchedClient client, OutboxOperation operatio
 
         await (receipt.Database.RelayOnDemand?.Invoke() ?? Task.CompletedTask);
         var (isWaiting, rejection, keyVersion) = await receipt.Database.UseAsync(
-            table => table.InspectAsync(operation, receipt.Position, cancellationToken), cancellationToken);
+            table => table.InspectAsync(operation.Id, operation.KeyHash, receipt.Position, cancellationToken),
+            cancellationToken);
         if (isWaiting)
         {
             return false;

@@ -1,4 +1,5 @@
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 
 namespace Sched.Hosting;
 
@@ -13,10 +14,10 @@ public sealed class OutboxOperation
 
     internal PreparedOperation Prepared { get; }
 
-    /// <summary>Identifies the unique key, schedule, override or pause that is versioned; otherwise null.</summary>
+    /// <inheritdoc cref="OutboxRow.KeyHash"/>
     internal string? KeyHash { get; }
 
-    /// <summary>Identifies the job's queue and fairness key, the batch or the signal; otherwise null.</summary>
+    /// <inheritdoc cref="OutboxRow.OrderHash"/>
     internal string? OrderHash { get; init; }
 
     internal bool HasGeneratedId { get; init; }
@@ -43,6 +44,8 @@ public sealed class OutboxOperation
 
     /// <summary>Describes the operation for a log.</summary>
     public override string ToString() => Id;
+
+    internal NewOutboxRow ToRow() => new(Id, Prepared.Bytes, KeyHash, IsCancel, Job?.Queue, OrderHash);
 }
 
 /// <summary>Identifies the transaction in which an operation was written.</summary>

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 
 namespace Sched.Hosting;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using System.Text;
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 
 namespace Sched.Hosting;
 
@@ -11,23 +11,11 @@ namespace Sched.Hosting;
 /// </summary>
 internal sealed class OutboxVersionCheck(Outbox outbox)
 {
-    // The value is "VERSION KEY-HASH SCHEMA-HASH JOB-ID". The ID tells it from a header that a handler has copied to
-    // another job. Follow-ups do not inherit headers that start with "sched-".
-    private const string Header = "sched-outbox";
-
-    /// <summary>Returns the headers that the check needs on a row's job; null if the row has no version.</summary>
-    public static Dictionary<string, string>? HeadersOf(OutboxRow row, OutboxDatabase database) => row.KeyHash is null
-        ? null
-        : new(StringComparer.Ordinal)
-        {
-            [Header] = string.Create(
-                CultureInfo.InvariantCulture,
-                $"{row.Operation.Version} {row.KeyHash} {HashOf(database.Schema!)} {row.Id}"),
-        };
+    private const string Header = OutboxVersionHeader.Name;
 
     /// <summary>Adds the longest header that the relay may set, so that it counts against the job's limits.</summary>
-    public static JobRequest WithPlaceholderHeader(JobRequest job) =>
-        job.With(Header, $"{long.MaxValue} {new string('0', 2 * SHA256.HashSizeInBytes)} {HashOf("")} {job.Id}");
+    public static JobRequest WithPlaceholderHeader(JobRequest job) => job.With(
+        Header, OutboxVersionHeader.Format(long.MaxValue, new string('0', 2 * SHA256.HashSizeInBytes), "", job.Id));
 
     /// <summary>Returns the job's result if its handler must not run now; otherwise null.</summary>
     public async ValueTask<JobResult?> CheckAsync(JobContext job, CancellationToken cancellationToken)
@@ -57,13 +45,10 @@ internal sealed class OutboxVersionCheck(Outbox outbox)
         }
     }
 
-    private static string HashOf(string schema) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(schema)), 0, 4);
-
     // Skips other tenants' databases, unless that leaves none: instances may use different paths to one SQLite file.
     private IReadOnlyList<OutboxDatabase> DatabasesOf(string schemaHash) =>
-        outbox.Databases.Where(each => each.Schema is not { } schema || HashOf(schema) == schemaHash).ToList()
-            is [_, ..] some
+        outbox.Databases.Where(each => each.Schema is not { } schema || OutboxHash.OfSchema(schema) == schemaHash)
+            .ToList() is [_, ..] some
             ? some
             : outbox.Databases;
 }

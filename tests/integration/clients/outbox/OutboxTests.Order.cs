@@ -3,6 +3,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Sched.Hosting;
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 using Sched.Tests.Integration.Raft;
 using Xunit;
 

@@ -13,6 +13,7 @@ using MySqlConnector;
 using Npgsql;
 using Sched.Hosting;
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Integration.Store;
 using Sched.Tests.Nodes;

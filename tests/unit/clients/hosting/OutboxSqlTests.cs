@@ -1,5 +1,5 @@
 using Microsoft.SqlServer.TransactSql.ScriptDom;
-using Sched.Hosting;
+using Sched.Sdk.Relay;
 using Xunit;
 
 namespace Sched.Tests.Hosting;

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Sched.Hosting;
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 using Sched.Tests.Fakes;
 using Sched.V1;
 using Xunit;

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Microsoft.Data.Sqlite;
 using Sched.Hosting;
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 using Sched.Tests.Fakes;
 using Sched.V1;
 using Xunit;

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Sched.Hosting;
 using Sched.Sdk;
+using Sched.Sdk.Relay;
 using Sched.Tests.Fakes;
 using Sched.Tests.Wording;
 using Sched.V1;

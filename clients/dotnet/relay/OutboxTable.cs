@@ -1,9 +1,8 @@
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using Sched.Sdk;
 
-namespace Sched.Hosting;
+namespace Sched.Sdk.Relay;
 
 /// <summary>A row of the outbox table, which holds one operation.</summary>
 /// <param name="Position">
@@ -13,28 +12,39 @@ namespace Sched.Hosting;
 /// <param name="Id">The ID of the operation.</param>
 /// <param name="Operation">The operation and its version.</param>
 /// <param name="IsSuperseded">Whether a later operation on the same key has made this one unnecessary.</param>
-internal sealed record OutboxRow(long Position, string Id, PreparedOperation Operation, bool IsSuperseded)
+public sealed record OutboxRow(long Position, string Id, PreparedOperation Operation, bool IsSuperseded)
 {
-    /// <inheritdoc cref="OutboxOperation.KeyHash"/>
+    /// <summary>Identifies the unique key, schedule, override or pause that is versioned; otherwise null.</summary>
     public string? KeyHash { get; init; }
 
     /// <summary>The job's queue; null if the operation submits no job.</summary>
     public string? Queue { get; init; }
 
-    /// <inheritdoc cref="OutboxOperation.OrderHash"/>
+    /// <summary>Identifies the job's queue and fairness key, the batch or the signal; otherwise null.</summary>
     public string? OrderHash { get; init; }
 
     /// <summary>The positions of the rows in the same page that the cluster must accept first.</summary>
     public IReadOnlyList<long> Predecessors { get; set; } = [];
+
+    /// <summary>The ordered queues that must exist before the operation is sent.</summary>
+    internal IReadOnlyList<V1.OrderedQueue> Orderings { get; init; } = [];
+
+    /// <summary>Why the operation's JSON cannot be read; otherwise null.</summary>
+    internal SchedException? Error { get; init; }
 }
 
+/// <summary>The columns of a row to insert; see <see cref="OutboxRow"/>.</summary>
+/// <param name="IsCancel">Whether the operation cancels a unique key's jobs or deletes a schedule.</param>
+public sealed record NewOutboxRow(
+    string Id, ReadOnlyMemory<byte> Operation, string? KeyHash, bool IsCancel, string? Queue, string? OrderHash);
+
 /// <summary>A row that may create a dependency of a later row's job.</summary>
-internal sealed record OutboxDependency(long Position, string Id, string? OrderHash, bool IsRejected);
+public sealed record OutboxDependency(long Position, string Id, string? OrderHash, bool IsRejected);
 
 /// <summary>The location of the outbox table, as resolved by a database connection.</summary>
 /// <param name="Server">The server name, as specified by the connection.</param>
 /// <param name="Schema">The database and the schema.</param>
-internal sealed record OutboxLocation(string Server, string Schema);
+public sealed record OutboxLocation(string Server, string Schema);
 
 /// <summary>
 /// The table <c>sched_outbox</c>, with the operations that are committed but not yet sent, and the table
@@ -45,7 +55,7 @@ internal sealed record OutboxLocation(string Server, string Schema);
 /// <param name="transaction">The connection's transaction; null if it has none, or is in a scope.</param>
 /// <param name="space">The application's namespace.</param>
 /// <param name="isAsync">If false, all database calls block, and the returned tasks have already completed.</param>
-internal sealed class OutboxTable(
+public sealed class OutboxTable(
     DbConnection connection, DbTransaction? transaction, string space, bool isAsync = true)
 {
     // SQL Server allows 2,100 parameters.
@@ -80,15 +90,15 @@ internal sealed class OutboxTable(
 
     /// <summary>Inserts an operation. If it has a key, first locks the key's row and raises its version.</summary>
     public async Task<(long Position, long TransactionId, long Version)> AddAsync(
-        OutboxOperation operation, CancellationToken cancellationToken)
+        NewOutboxRow operation, CancellationToken cancellationToken)
     {
         var guard = transaction is null ? _sql.RequireTransaction : "";
         (string, object)[] row =
         [
             Namespace,
             ("@id", operation.Id),
-            ("@operation", operation.Prepared.Bytes.ToArray()),
-            ("@queue", operation.Job?.Queue ?? (object)DBNull.Value),
+            ("@operation", operation.Operation.ToArray()),
+            ("@queue", operation.Queue ?? (object)DBNull.Value),
             ("@order", operation.OrderHash ?? (object)DBNull.Value),
         ];
         var added = await (operation.KeyHash is { } key
@@ -213,9 +223,9 @@ internal sealed class OutboxTable(
 
     /// <summary>Returns the state of an operation's row, and the current version of its key.</summary>
     public async Task<(bool IsWaiting, string? Rejection, long KeyVersion)> InspectAsync(
-        OutboxOperation operation, long position, CancellationToken cancellationToken)
+        string id, string? keyHash, long position, CancellationToken cancellationToken)
     {
-        (string, object)[] keys = [("@position", position), ("@id", operation.Id), ("@key", operation.KeyHash ?? "")];
+        (string, object)[] keys = [("@position", position), ("@id", id), ("@key", keyHash ?? "")];
         var row = (await QueryAsync(OutboxSql.Inspect, cancellationToken, keys))[0];
         return (Number(row[0]) > 0, row[1] as string, Number(row[2]));
     }

@@ -1,14 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
-using Sched.Sdk;
 
-namespace Sched.Hosting;
+namespace Sched.Sdk.Relay;
 
 /// <summary>
 /// Sends the operations in one database's outbox and then deletes them. If the application exits in between, they are
 /// sent again, and the cluster ignores them by their job ID or version.
 /// </summary>
-internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient client, ILogger log)
+public sealed partial class OutboxRelay(OutboxDatabase database, SchedClient client, ILogger log)
 {
     // The initial polling interval after a job is added. The relay is notified of the insert but not the commit, so it
     // polls for the commit with exponential backoff.
@@ -17,11 +16,22 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     // The maximum polling interval. Only jobs left behind by an exited process wait this long.
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
 
+    // Each pass sends the rows again that wait for capacity or an upgrade, so passes are then at least this far apart.
+    private static readonly TimeSpan DelayedPause = TimeSpan.FromSeconds(1);
+
     // Versions are kept for a day, so an hourly cleanup adds little to the table's size.
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
 
     private readonly OutboxOrder _order = new(client, database.Namespace);
+    private readonly OrderingDeclarer _declarer = new(client, database.Namespace);
     private bool _hasBegun;
+
+    /// <summary>
+    /// The longest polling interval of a relay that runs as its own process, and so is not notified of new rows. Such a
+    /// relay does not empty the outbox when it stops, because the application keeps adding rows. Default: null, for a
+    /// relay inside the application.
+    /// </summary>
+    public TimeSpan? PollInterval { get; init; }
 
     /// <summary>
     /// Submits the oldest jobs that the cluster has room for, and returns their count. A permanently rejected job stays
@@ -55,7 +65,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         while (!cancellationToken.IsCancellationRequested)
         {
             var (count, hasFailed) = await TryRelayAsync();
-            pause = count > 0 ? MinPause : TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, MaxPause.Ticks));
+            pause = count > 0 ? MinPause : TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, MaxTicks(hasFailed)));
             if (hasFailed)
             {
                 // Back off after an error, even if new jobs are added in the meantime.
@@ -70,7 +80,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
         // The application is stopping. Submit the remaining outbox jobs now, because the next startup may be much
         // later.
-        while ((await TryRelayAsync()).Count > 0)
+        while (PollInterval is null && (await TryRelayAsync()).Count > 0)
         {
         }
     }
@@ -101,6 +111,10 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         }
     }
 
+    private long MaxTicks(bool hasFailed) => hasFailed || PollInterval is not { } interval
+        ? MaxPause.Ticks
+        : Math.Max(interval.Ticks, database.RelayError is null ? 0 : DelayedPause.Ticks);
+
     /// <summary>
     /// Relays one page of rows. If rows must wait for an earlier row or for capacity, it continues with the next page,
     /// which may hold other keys, or the cancel that frees capacity. Returns how many rows were settled, and why others
@@ -129,11 +143,13 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             await BeginAsync(table, cancellationToken);
         }
 
-        var rows = await table.ReadAsync(after, cancellationToken);
+        var rows = (await table.ReadAsync(after, cancellationToken)).ConvertAll(JsonOperation.Convert);
         if (rows.Count == 0)
         {
             return default;
         }
+
+        await _declarer.DeclareAsync(rows, cancellationToken);
 
         // A row that was not accepted stops its successors in the later rounds.
         var (sent, delays, accepted) = (0, new List<SchedException>(), new HashSet<long>());
@@ -224,10 +240,14 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         return failures;
     }
 
-    private Task<IReadOnlyList<SchedException?>> SendAsync(List<OutboxRow> rows, CancellationToken cancellationToken) =>
-        client.InNamespace(database.Namespace).ApplyPreparedAsync(
-            rows.ConvertAll(row => row.Operation with { Headers = OutboxVersionCheck.HeadersOf(row, database) }),
+    private async Task<SchedException?[]> SendAsync(List<OutboxRow> rows, CancellationToken cancellationToken)
+    {
+        // The client fails an operation that is still JSON without sending it, but cannot say what is wrong with it.
+        var errors = await client.InNamespace(database.Namespace).ApplyPreparedAsync(
+            rows.ConvertAll(row => row.Operation with { Headers = OutboxVersionHeader.HeadersOf(row, database) }),
             cancellationToken);
+        return [.. rows.Zip(errors, static (row, error) => row.Error ?? error)];
+    }
 
     /// <summary>Whether the error is permanent and specific to this job.</summary>
     public static bool IsFinal([NotNullWhen(true)] SchedException? error) => error?.Reason switch
@@ -291,7 +311,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     {
         [LoggerMessage(1, LogLevel.Error,
             "The cluster rejected outbox job '{Id}': {Why} The job stays in the table sched_outbox. Unless it reuses "
-            + "an ID or a batch name, it is submitted again at the next application startup. It can block its batch, "
+            + "an ID or a batch name, it is submitted again when a relay next starts. It can block its batch, "
             + "its dependents, or its fairness key in an ordered queue. To discard it, delete all rows with this ID.")]
         public static partial void Rejected(ILogger logger, string id, string why);
 
@@ -304,7 +324,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
         [LoggerMessage(4, LogLevel.Warning,
             "The table sched_outbox has jobs from other namespaces, such as '{Namespace}' ({Count} in total). Only an "
-            + "application with that Sched:Namespace submits them.")]
+            + "application or a relay with that namespace submits them.")]
         public static partial void Foreign(ILogger logger, long count, string @namespace);
 
         [LoggerMessage(5, LogLevel.Warning,

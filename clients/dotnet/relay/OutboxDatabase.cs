@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Diagnostics;
-using Microsoft.Extensions.DependencyInjection;
 
-namespace Sched.Hosting;
+namespace Sched.Sdk.Relay;
 
 /// <summary>One application database that contains an outbox table. Each such database has its own relay.</summary>
-internal sealed class OutboxDatabase(
-    Func<IServiceProvider, DbConnection> connect, IServiceScopeFactory scopes, string space) : IDisposable
+/// <param name="lend">Passes a closed connection to a function, and releases it when the function has finished.</param>
+/// <param name="space">The namespace whose rows the relay sends.</param>
+public sealed class OutboxDatabase(Func<Func<DbConnection, Task>, Task> lend, string space) : IDisposable
 {
     private readonly SemaphoreSlim _added = new(0);
 
@@ -58,8 +58,8 @@ internal sealed class OutboxDatabase(
     /// </summary>
     public async Task CreateAheadAsync(CancellationToken cancellationToken)
     {
-        await using var scope = scopes.CreateAsyncScope();
-        if (!OutboxSql.For(connect(scope.ServiceProvider)).CreatesInTransaction && await ConnectAsync(
+        var sql = await BorrowAsync(static connection => Task.FromResult(OutboxSql.For(connection)));
+        if (!sql.CreatesInTransaction && await ConnectAsync(
             async (table, end) => !await ExistsAsync(table, end) && await table.HasAnyTableAsync(end),
             isLocking: false,
             cancellationToken))
@@ -130,20 +130,30 @@ internal sealed class OutboxDatabase(
     {
         using var alone = ExecutionContext.SuppressFlow();
         return Task.Factory.StartNew(
-            () => WorkAsync(work, isLocking, cancellationToken), cancellationToken, TaskCreationOptions.None,
+            () => BorrowAsync(connection => WorkAsync(connection, work, isLocking, cancellationToken)),
+            cancellationToken,
+            TaskCreationOptions.None,
             TaskScheduler.Current).Unwrap();
     }
 
+    private async Task<T> BorrowAsync<T>(Func<DbConnection, Task<T>> use)
+    {
+        T result = default!;
+        await lend(async connection => result = await use(connection));
+        return result;
+    }
+
     private async Task<T> WorkAsync<T>(
-        Func<OutboxTable, CancellationToken, Task<T>> work, bool isLocking, CancellationToken cancellationToken)
+        DbConnection connection,
+        Func<OutboxTable, CancellationToken, Task<T>> work,
+        bool isLocking,
+        CancellationToken cancellationToken)
     {
         // Start an unsampled parent activity, so that the outbox polling queries do not appear in traces.
         using var unrecorded = new Activity("outbox");
         unrecorded.Start();
 
         // Close the connection but do not dispose it: it may belong to a scoped service, such as a DbContext.
-        await using var scope = scopes.CreateAsyncScope();
-        var connection = connect(scope.ServiceProvider);
         await connection.OpenAsync(cancellationToken);
         try
         {

@@ -1,6 +1,4 @@
-using Sched.Sdk;
-
-namespace Sched.Hosting;
+namespace Sched.Sdk.Relay;
 
 /// <summary>
 /// Keeps the commit order of each fairness key in an ordered queue: a row is sent only after the cluster has accepted

@@ -1,6 +1,4 @@
-using Sched.Sdk;
-
-namespace Sched.Hosting;
+namespace Sched.Sdk.Relay;
 
 /// <summary>Keeps a dependent in the outbox until the earlier rows of its dependencies have left it.</summary>
 internal static class OutboxDependencies
@@ -54,6 +52,6 @@ internal static class OutboxDependencies
             .Where(static id => id.Contains('/', StringComparison.Ordinal))
             .Select(static id => id.Split('/')[0])
             .Concat(after.Batches);
-        return [.. after.Jobs, .. batches.Select(name => Outbox.HashOfBatch(space, name))];
+        return [.. after.Jobs, .. batches.Select(name => OutboxHash.OfBatch(space, name))];
     }
 }

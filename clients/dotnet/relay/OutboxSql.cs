@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace Sched.Hosting;
+namespace Sched.Sdk.Relay;
 
 /// <summary>
 /// The SQL for the outbox's tables, with one instance per dialect. The constants are shared by all dialects.
@@ -12,7 +12,7 @@ namespace Sched.Hosting;
 /// Lists are numbered parameters, such as <c>@position0</c>, so that a database can reuse a statement's plan.
 /// </para>
 /// </summary>
-internal sealed record OutboxSql
+public sealed record OutboxSql
 {
     public const int MaxRowsPerRead = 256;
 
