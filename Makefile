@@ -19,7 +19,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .DEFAULT_GOAL := help
 .PHONY: help programs build verify bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray test-guarantees soak soak-check check check-format check-benchmarks sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-clients test-python test-node test-proxy node-client packages docs docs-reference format public-api \
+  bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-clients bench-outbox test-python test-node test-proxy node-client packages docs docs-reference format public-api \
   record-release sdk restore bench-schedules publish-node
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
@@ -97,6 +97,7 @@ test-all: test test-node test-long test-python test-stored-data ## Run all tests
 
 # Lint, type-check and test the Python client. .ci/install installs the tools. The tests mostly wait, so they run in
 # several processes.
+test-python test-node: export SCHEDCTL ?= $(abspath $(or $(SCHED_PROGRAMS),$(OUTPUT)/Cli/release))/schedctl
 test-python: export SCHEDD ?= $(abspath $(PROGRAMS))/schedd
 test-python: build
 	@cd clients/python && python3 -m ruff check --config pyproject.toml . ../../docs/samples/fastapi && \
@@ -260,6 +261,10 @@ bench-smoke: build node-client $(BULLMQ)
 # Compare the Node.js client with BullMQ, and the Python client with Celery; five minutes. ARGS=--help lists options.
 bench-clients: publish node-client $(BULLMQ)
 	@$(BENCH_CLIENTS) $(ARGS)
+
+# Measure the rate and latency of the outbox in Python and Node.js; two minutes.
+bench-outbox: node-client $(MEASURED)
+	@python3 bench/clients/outbox.py "$(or $(SCHED_PROGRAMS),$(DIR))"
 
 # Measure the cold start and warm latency of ReadyToRun nodes at a constant rate. ARGS="--rate N --secs N --keys N"
 bench-sustained: build publish

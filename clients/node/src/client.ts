@@ -28,6 +28,8 @@ import {
   type PreparedJob,
   type SubmitOptions,
 } from "./options.js";
+import { Outbox } from "./outbox.js";
+import type { OutboxTransaction } from "./outbox-transaction.js";
 import { declaredQueue, type QueueOptions } from "./queue-options.js";
 import type { ScheduleInfo, SchedulePreview } from "./schedule-info.js";
 import { type ScheduleOptions, scheduleSpec } from "./schedule-options.js";
@@ -339,6 +341,19 @@ export class Sched {
   submitMany(jobs: Iterable<PreparedJob>): Promise<JobHandle[]>;
   async submitMany(jobs: Iterable<PreparedJob>): Promise<JobHandle[]> {
     return submitPrepared(this.#services, jobs);
+  }
+
+  /**
+   * Returns the calls that take effect if and only if a PostgreSQL transaction commits. See docs/develop/outbox.md.
+   *
+   * @example
+   * await client.query("BEGIN");
+   * await sched.in(client).submit(receipt, { order: 7 });
+   * await client.query("COMMIT");
+   */
+  in(transaction: OutboxTransaction): Outbox {
+    const [definitionOf, scheduleToPut] = [this.#definitionOf.bind(this), this.#scheduleToPut.bind(this)];
+    return new Outbox({ ...this.#services, definitionOf, scheduleToPut }, transaction);
   }
 
   /** Like `JobDefinition.prepare`, for a job of any type. */

@@ -46,6 +46,8 @@ export type {
   SubmitOptions,
   UniqueOptions,
 } from "./options.js";
+export type { Outbox } from "./outbox.js";
+export type { OutboxTransaction } from "./outbox-transaction.js";
 export type { Pause, PauseSource } from "./pause.js";
 export type { QueueOptions, RateLimit } from "./queue-options.js";
 export type {

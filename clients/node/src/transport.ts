@@ -80,15 +80,15 @@ export class Transport {
   readonly caFile: CaFile | undefined;
   /** The ordering of each declared queue. */
   readonly orderings = new Map<string, string>();
+  readonly namespace: string | undefined;
   readonly #orderingDue = new Map<string, number>();
-  readonly #namespace: string | undefined;
 
   constructor(settings: TransportSettings) {
     this.caFile = settings.caFile ? new CaFile(settings.caFile) : undefined;
     this.endpoints = new Endpoints(settings.urls, this.caFile);
     this.timeoutMs = settings.timeoutMs;
     this.credentials = new Credentials(settings.token);
-    this.#namespace = settings.namespace;
+    this.namespace = settings.namespace;
   }
 
   #headers(): Record<string, string> {
@@ -203,7 +203,7 @@ export class Transport {
     deadline?: Deadline,
   ): Promise<IncomingMessage> {
     const url = new URL(endpoint.url + proxySafe(path));
-    if (this.#namespace) url.searchParams.set("namespace", this.#namespace);
+    if (this.namespace) url.searchParams.set("namespace", this.namespace);
     return new Promise((resolve, reject) => {
       let received: IncomingMessage | undefined;
       const request = endpoint.request(url, options).on("response", (response) => {

@@ -4,10 +4,12 @@ import asyncio
 import inspect
 import json
 import os
+import shutil
 import socket
 import ssl
 import subprocess
 import sys
+import tempfile
 import uuid
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager
@@ -17,6 +19,7 @@ from typing import Any, Literal, Self, TypeVar
 from urllib.parse import urlencode
 
 import aiohttp
+import pytest
 from aiohttp import web
 from yarl import URL
 
@@ -126,6 +129,28 @@ def run_nginx(url: str, directory: Path) -> Iterator[str]:
             yield f"http://{address}"
         finally:
             process.kill()
+
+
+@contextmanager
+def run_postgres() -> Iterator[tuple[int, Callable[[], object]]]:
+    """Yields the port of a new PostgreSQL server, and a function that restarts it."""
+    found = shutil.which("initdb") or max(map(str, Path("/usr/lib/postgresql").glob("*/bin/initdb")), default=None)
+    programs = Path(found or pytest.fail("PostgreSQL is not installed. Run .ci/install.")).parent
+    user, port = "postgres" if os.geteuid() == 0 else None, free_port()  # PostgreSQL does not run as root.
+    options = f"-p {port} -c listen_addresses=127.0.0.1 -c unix_socket_directories='' -c fsync=off"
+    with tempfile.TemporaryDirectory() as data:
+
+        def run(program: str, *arguments: str) -> None:
+            subprocess.run([programs / program, "-D", data, *arguments], user=user, cwd=data, check=True)
+
+        if user:
+            shutil.chown(data, user)
+        run("initdb", "--auth", "trust", "--username", "postgres", "--no-sync")
+        run("pg_ctl", "start", "--log", "log", "--options", options)
+        try:
+            yield port, lambda: run("pg_ctl", "restart", "--log", "log")
+        finally:
+            run("pg_ctl", "stop")
 
 
 async def read_until(process: asyncio.subprocess.Process, text: str) -> None:

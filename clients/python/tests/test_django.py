@@ -1,9 +1,5 @@
 """A Django project with a real PostgreSQL server."""
 
-import os
-import shutil
-import subprocess
-import tempfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -11,7 +7,7 @@ import pytest
 
 from schedclient import AsyncSched, JobState
 
-from .support import eventually, free_port, list_jobs, python, read_until
+from .support import eventually, list_jobs, python, read_until, run_postgres
 
 SETTINGS = """
 SECRET_KEY = "test"
@@ -70,23 +66,8 @@ Restart = Callable[[], object]
 @pytest.fixture(scope="module")
 def postgres() -> Iterator[tuple[int, Restart]]:
     """The port of a server, and a function that restarts it."""
-    found = shutil.which("initdb") or max(map(str, Path("/usr/lib/postgresql").glob("*/bin/initdb")), default=None)
-    programs = Path(found or pytest.fail("PostgreSQL is not installed. Run .ci/install.")).parent
-    user, port = "postgres" if os.geteuid() == 0 else None, free_port()  # PostgreSQL does not run as root.
-    options = f"-p {port} -c listen_addresses=127.0.0.1 -c unix_socket_directories='' -c fsync=off"
-    with tempfile.TemporaryDirectory() as data:
-
-        def run(program: str, *arguments: str) -> None:
-            subprocess.run([programs / program, "-D", data, *arguments], user=user, cwd=data, check=True)
-
-        if user:
-            shutil.chown(data, user)
-        run("initdb", "--auth", "trust", "--username", "postgres", "--no-sync")
-        run("pg_ctl", "start", "--log", "log", "--options", options)
-        try:
-            yield port, lambda: run("pg_ctl", "restart", "--log", "log")
-        finally:
-            run("pg_ctl", "stop")
+    with run_postgres() as server:
+        yield server
 
 
 @pytest.fixture

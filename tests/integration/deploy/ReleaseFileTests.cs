@@ -1,3 +1,4 @@
+using Sched.Tests.Integration.Outbox;
 using Sched.Tests.Nodes;
 using Xunit;
 
@@ -19,8 +20,8 @@ public sealed class ReleaseFileTests : IDisposable
         var programs = Path.Combine(_directory, "sched");
         string[] files =
         [
-            "schedd.service", "sched-worker@.service", "sched-backup.service", "libcoreclr.so", "LICENSE",
-            "THIRD-PARTY.txt",
+            "schedd.service", "sched-worker@.service", "sched-backup.service", "sched-outbox@.service",
+            "libcoreclr.so", "LICENSE", "THIRD-PARTY.txt",
         ];
         Assert.All(files, file => Assert.True(File.Exists(Path.Combine(programs, file)), file));
         var api = $"127.0.0.1:{Ports.Hold()}";
@@ -32,7 +33,17 @@ public sealed class ReleaseFileTests : IDisposable
         using var worker = Schedctl("worker", "run", "--queue", "default", "--", "cat");
         await worker.WaitForOutputAsync("from the archive");
 
-        foreach (var program in new[] { worker, node })
+        // Native AOT removes code that only reflection uses, so the database driver needs a test with this binary.
+        await using var postgres = await LocalPostgreSql.StartAsync();
+        Assert.SkipWhen(postgres is null, "PostgreSQL is not installed.");
+        var database = new RelayDatabase(postgres.ConnectionStringOf("postgres"));
+        using var install = Schedctl("outbox", "install", "--database", database.Url);
+        Assert.Equal(0, (await install.EndAsync()).ExitCode);
+        await database.AddAsync("""{"submit": {"id": "a", "type": "greet", "payload": "from the outbox\n"}}""");
+        using var relay = Schedctl("outbox", "relay", "--database", database.Url);
+        await worker.WaitForOutputAsync("from the outbox");
+
+        foreach (var program in new[] { relay, worker, node })
         {
             program.Signal(UnixSignal.Terminate);
             Assert.Equal(0, (await program.EndAsync()).ExitCode);

@@ -58,6 +58,7 @@ from ._options import (
     ScheduleFilter,
     ScheduleOptions,
 )
+from ._outbox import AsyncOutbox, Outbox
 from ._schedule_info import (
     OccurrenceRecord,
     ScheduleInfo,
@@ -80,6 +81,7 @@ __all__ = [
     "AsyncJobDefinition",
     "AsyncJobHandle",
     "AsyncKeys",
+    "AsyncOutbox",
     "AsyncSched",
     "AwaitedTarget",
     "BackfillOptions",
@@ -114,6 +116,7 @@ __all__ = [
     "KeySettings",
     "Keys",
     "OccurrenceRecord",
+    "Outbox",
     "Pause",
     "PauseOptions",
     "PauseSource",

@@ -36,6 +36,7 @@ from ._options import (
     check_options,
     job_id,
 )
+from ._outbox import AsyncOutbox, Outbox
 from ._placeholders import is_placeholder
 from ._scalars import check_flag, check_text, show
 from ._schedules import AsyncScheduleMethods, ScheduleMethods
@@ -241,6 +242,14 @@ class Sched(_Client, ScheduleMethods):
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
         return self._core.submit(with_unique_key(job, unique_key), JobHandle)
 
+    def in_transaction(self, transaction: object, /) -> Outbox:
+        """Returns the calls that take effect if and only if a PostgreSQL transaction commits.
+
+        ``transaction`` is a psycopg or Django connection, a SQLAlchemy session or connection, or a function that runs
+        SQL with $1 placeholders and a list of values, and returns the rows. See docs/develop/outbox.md.
+        """
+        return Outbox(self._core, transaction)
+
     def find_by_unique_key(self, unique_key: str) -> JobInfo | None:
         """Returns the unfinished job of a unique key, or None. A waiting job takes precedence over a running job."""
         return _io.block_on(self._core.find_by_unique_key(unique_key))
@@ -359,6 +368,10 @@ class AsyncSched(_Client, AsyncScheduleMethods):
     async def set_by_unique_key(self, unique_key: str, job: PreparedJob[R], /) -> AsyncJobHandle[R]:
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
         return await self._core.submit_async(with_unique_key(job, unique_key), AsyncJobHandle)
+
+    def in_transaction(self, transaction: object, /) -> AsyncOutbox:
+        """Like ``Sched.in_transaction``, for an asynchronous connection, session or function."""
+        return AsyncOutbox(self._core, transaction)
 
     async def find_by_unique_key(self, unique_key: str) -> JobInfo | None:
         """Returns the unfinished job of a unique key, or None. A waiting job takes precedence over a running job."""

@@ -60,6 +60,7 @@ class Definition(Generic[P, R, T]):
         """Submits a job after the transaction of Django's default database commits, or now if there is none.
 
         A rollback discards the job. This is not atomic: a crash or a ``SchedError`` after the commit loses the job.
+        On PostgreSQL, ``Sched.in_transaction`` is atomic.
         """
         from django.db import transaction
 
