@@ -19,7 +19,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .DEFAULT_GOAL := help
 .PHONY: help programs build verify bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray test-guarantees soak soak-check check check-format check-benchmarks sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-clients bench-outbox test-python test-node test-proxy node-client packages docs docs-reference format public-api \
+  bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-clients bench-outbox test-python test-node test-proxy test-codec node-client packages docs docs-reference format public-api \
   record-release sdk restore bench-schedules publish-node
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
@@ -127,6 +127,12 @@ test-node: build node-client
 test-proxy: build
 	@test -f clients/node/dist/index.js || $(MAKE) --no-print-directory node-client
 	@SCHED_TEST_PROXY=nginx $(OUTPUT)/Integration/release/Sched.Tests.Integration -class "*.ConformanceTests" \
+	  -failSkips -noLogo
+
+# Run the conformance suite with a payload codec in every client.
+test-codec: build
+	@test -f clients/node/dist/index.js || $(MAKE) --no-print-directory node-client
+	@SCHED_TEST_CODEC=aes-gcm $(OUTPUT)/Integration/release/Sched.Tests.Integration -class "*.ConformanceTests" \
 	  -failSkips -noLogo
 
 node-client: clients/node/node_modules/.package-lock.json

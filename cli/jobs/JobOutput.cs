@@ -118,9 +118,11 @@ internal static class JobOutput
         ("labels", Show(job.Labels)),
         ("payload", job.IsPayloadDropped ? "(no longer retained)" : Show(job.Payload)),
         ("undo", job.IsUndoable ? "'bulk undo' can restore it" : ""),
-        ("saved state", job.Proto.Steps.Count > 0 ? SizeOf(job.SavedState) : Show(job.SavedState)),
+        ("saved state", job.Proto.Steps.Count > 0 && !job.SavedState.IsEmpty
+            ? SizeOf(job.SavedState)
+            : Show(job.SavedState)),
         ("result", Show(job.Result) + (job.IsResultTruncated ? " (truncated)" : "")),
-        ("error", job.Error));
+        ("error", EncodedValue.WithoutData(job.Error)));
 
     private static string Show(AwaitedTarget target) =>
         (target.BatchName.Length > 0 ? $"batch {target.BatchName}" : $"job {target.JobId}")
@@ -130,7 +132,7 @@ internal static class JobOutput
         string.Join(", ", map.Select(static pair => $"{pair.Key}={pair.Value}"));
 
     private static string Show(ReadOnlyMemory<byte> bytes) =>
-        JsonFields.TryText(bytes, out var text) ? text : SizeOf(bytes);
+        EncodedValue.Describe(bytes.Span) ?? (JsonFields.TryText(bytes, out var text) ? text : SizeOf(bytes));
 
     private static string SizeOf(ReadOnlyMemory<byte> bytes) => $"{bytes.Length} bytes (see --output json)";
 }

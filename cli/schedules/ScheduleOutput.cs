@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json.Nodes;
 using Sched.Sdk;
 using static Sched.NumberText;
@@ -163,7 +164,7 @@ internal static class ScheduleOutput
     {
         JsonObject map => string.Join(", ", map.Select(static pair => $"{pair.Key}={Show(pair.Value)}")),
         JsonArray list => string.Join("; ", list.Select(Show)),
-        _ => $"{value}",
+        _ => EncodedValue.Describe(Encoding.UTF8.GetBytes($"{value}")) ?? $"{value}",
     };
 
     private static string ErrorOf(ScheduleInfo schedule) =>

@@ -42,7 +42,7 @@ public static class UserText
     /// <summary>Splits an error into its headline and the rest, such as a stack trace.</summary>
     public static (string Headline, string Others) Split(string error)
     {
-        error = TerminalText.Plain(error);
+        error = TerminalText.Plain(EncodedValue.WithoutData(error));
         var headline = ErrorText.Headline(error);
         return error.StartsWith(headline, StringComparison.Ordinal)
             ? (headline, error[headline.Length..])
@@ -52,6 +52,11 @@ public static class UserText
     /// <summary>Formats a payload or result: text as is, JSON indented, and binary data as its size.</summary>
     public static string Readable(ReadOnlyMemory<byte> bytes)
     {
+        if (EncodedValue.Describe(bytes.Span) is { } encoded)
+        {
+            return encoded;
+        }
+
         if (bytes.Length > PayloadMax)
         {
             return $"{NumberFormatter.Bytes(bytes.Length)}. It begins with:\n{Readable(First(bytes, 1024))}";
@@ -79,6 +84,11 @@ public static class UserText
     /// <summary>The start of a payload on one line, or the size of binary data.</summary>
     public static string Preview(ReadOnlyMemory<byte> bytes)
     {
+        if (EncodedValue.Describe(bytes.Span) is { } encoded)
+        {
+            return encoded;
+        }
+
         // The cut may fall within a character, which then decodes as a replacement character.
         var text = Encoding.UTF8.GetString(First(bytes, PreviewBytesMax).Span);
         var isCut = bytes.Length > PreviewBytesMax;

@@ -17,6 +17,8 @@
       href: resumable-jobs.md
     - name: Sleep and signals
       href: signals.md
+    - name: Encryption
+      href: encryption.md
     - name: Children
       href: children.md
     - name: Batches

@@ -71,7 +71,7 @@ public static class ContentHash
     /// </summary>
     /// <param name="payload">Null if the run has the schedule's payload.</param>
     public static ulong ComputeForTrigger(byte[]? payload) =>
-        (payload is null ? 0 : HashBytes(payload) & ~0xFUL) | LayoutVersion;
+        (payload is null ? 0 : HashBytes(EncodedValue.GetIdentity(payload)) & ~0xFUL) | LayoutVersion;
 
     /// <summary>Hashes a schedule: its job, policy and times.</summary>
     public static ulong Compute(in ScheduleSpec schedule, string queue)

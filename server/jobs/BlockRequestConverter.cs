@@ -96,6 +96,7 @@ internal static class BlockRequestConverter
         if (!isInSeries || common.Spec.Unique is not null || common.DueMs > Limits.MaxDueMs
             || (common.DueMs == 0 && block.DueOffsetsMs.Any(static ms => ms > 0))
             || block.Lengths.Any(length => length > maxPayloadBytes)
+            || EncodedValue.MayBeIn(block.Payloads.Span) || JobRequestConverter.HasEncodedPayload(block.Common)
             || block.Keys.Any(static key => FieldValidator.ValidateKey("", key) is not null))
         {
             return null;

@@ -51,7 +51,8 @@ internal sealed class JobRequestConverter(
             return error;
         }
 
-        if (CheckPayloadBytesAtLevel(GetTotalPayloadBytes(job), featureLevel) is { } notEnabled)
+        if ((CheckPayloadBytesAtLevel(GetTotalPayloadBytes(job), featureLevel)
+            ?? CheckEncodingAtLevel(HasEncodedPayload(job), featureLevel)) is { } notEnabled)
         {
             return notEnabled;
         }
@@ -105,6 +106,18 @@ internal sealed class JobRequestConverter(
                     + $"{Limits.MaxLevel2PayloadBytes}.",
                 FeatureLevels.Version1Rc3)
             : null;
+
+    /// <summary>Rejects an encoded value while a node of an earlier release could give it to any worker.</summary>
+    public static ApiError? CheckEncodingAtLevel(bool isEncoded, int featureLevel) =>
+        isEncoded && featureLevel < FeatureLevels.Version1Rc3
+            ? ApiErrors.FeatureNotEnabled(
+                $"A payload codec needs feature level {FeatureLevels.Version1Rc3}.", FeatureLevels.Version1Rc3)
+            : null;
+
+    /// <summary>Whether the job or any of its follow-ups has an encoded payload.</summary>
+    public static bool HasEncodedPayload(WireSpec? job) => job is not null
+        && (EncodedValue.IsEncoded(job.Payload.Span)
+            || HasEncodedPayload(job.OnSuccess) || HasEncodedPayload(job.OnDead));
 
     /// <summary>Whether the job or any of its follow-ups has a retry policy.</summary>
     public static bool HasRetryPolicy(WireSpec? job) =>
@@ -233,13 +246,20 @@ internal sealed class JobRequestConverter(
             Spec = ToEngineSpec(job, body, featureLevel >= FeatureLevels.Version1Rc3, timeZone, lineage),
         };
         var hash = job.Batch.Length == 0
-            ? ContentHash.MixInOwner(
-                ContentHashOwnerId,
-                ContentHash.CreateJobHasher(WithDefaultAttempts(job, in spec), queue)(
-                    spec.DueMs, spec.Spec.Key.Span, JobBody.WithoutTraceContext(spec.Spec.Body).Span))
+            ? ComputeContentHash(job, in spec, queue)
             : ContentHash.ComputeForBatchJob(job.Type, queue);
         JobBody.WriteOwner(body, owner);
         return spec with { ContentHash = hash, Spec = spec.Spec with { Body = body.WrittenMemory } };
+    }
+
+    private ulong ComputeContentHash(WireSpec job, in NewJob converted, string queue)
+    {
+        var hashed = WithDefaultAttempts(job, in converted);
+        hashed = HasEncodedPayload(job) ? EncodedPayloads.ToComparable(in hashed) : hashed;
+        return ContentHash.MixInOwner(
+            ContentHashOwnerId,
+            ContentHash.CreateJobHasher(in hashed, queue)(
+                hashed.DueMs, hashed.Spec.Key.Span, JobBody.WithoutTraceContext(hashed.Spec.Body).Span));
     }
 
     private Engine.JobSpec ToEngineSpec(

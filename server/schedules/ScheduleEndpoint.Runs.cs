@@ -32,6 +32,7 @@ internal sealed partial class ScheduleEndpoint
             await _authorizer.GetAuthorizedAsync(Caller.FromContext(context), ns, request.Name, canRun: true);
         var id = NameOperation(request.Name, "trigger", request.OperationId);
         var payload = request.HasPayload ? request.Payload.ToByteArray() : null;
+        ThrowIf(JobRequestConverter.CheckEncodingAtLevel(EncodedValue.IsEncoded(payload), node.FeatureLevel));
         var job = new NewJob
         {
             Id = Encoding.UTF8.GetBytes(id),

@@ -188,12 +188,15 @@ internal sealed class ScheduleRequestConverter(
     {
         var queue = _jobConverter.QueueNames[spec.Job.QueueIndex];
         var filled = spec with { Job = _jobConverter.WithDefaultAttempts(schedule.Job, spec.Job) };
-        var hash = ContentHash.Compute(in filled, queue);
+        var hash = Hash(filled);
         (spec, hash) = featureLevel >= FeatureLevels.Version1Rc3 && JobRequestConverter.HasRetryPolicy(schedule.Job)
             && FindStoredHash(schedule.Name) != hash
-                ? (spec, ContentHash.Compute(in spec, queue) ^ InheritedAttemptsMark)
+                ? (spec, Hash(spec) ^ InheritedAttemptsMark)
                 : (filled, hash);
         return spec with { Job = spec.Job with { ContentHash = hash } };
+
+        ulong Hash(EngineSpec each) =>
+            ContentHash.Compute(each with { Job = EncodedPayloads.ToComparable(each.Job) }, queue);
     }
 
     /// <summary>Parses a revision or change ID as formatted by <see cref="FormatEtag"/>.</summary>

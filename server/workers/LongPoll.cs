@@ -39,6 +39,8 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
 
     public Seat Seat { private get; init; } = Seat.None;
 
+    public bool HasCodec { get; init; }
+
     /// <exception cref="NotLeaderException">This node is no longer the leader.</exception>
     public async Task<PollJobsResponse> PollAsync(
         string client, WorkerHello hello, TimeSpan wait, CancellationToken cancelled)
@@ -110,6 +112,8 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
         _deliveredBlocks.Add(block);
         _wakeSignal.TrySetResult();
     }
+
+    public void OnLeasesWithheld(Engine.AckItem[] acks) => node.ReleasedJobs.RecordAcks(acks);
 
     // Does nothing, because a polling worker learns of a cancellation from its next heartbeat, and of a lost lease from
     // its ack.

@@ -74,6 +74,8 @@ internal sealed partial class WorkerConnection(
     private bool _isWelcomeQueued;
     private bool _isClosed;
 
+    public bool HasCodec { get; private set; }
+
     // See KeepAliveAck.stream_time_ms.
     private long StreamTimeMs => Math.Max(1, (long)node.Time.GetElapsedTime(_helloArrivedAt).TotalMilliseconds);
 
@@ -106,6 +108,8 @@ internal sealed partial class WorkerConnection(
         EnqueueMessage(output => LeaseMessageWriter.Write(
             output, block, _epochUnixMs, node.TimeZones, _supportsColumnarLeases, _supportsKeyColumn, streamTimeMs));
     }
+
+    public void OnLeasesWithheld(Engine.AckItem[] acks) => node.ReleasedJobs.RecordAcks(acks);
 
     public Task WhenLeasesWrittenAsync()
     {
@@ -158,6 +162,7 @@ internal sealed partial class WorkerConnection(
         _caller = _caller with { Namespace = hello.Namespace };
         _supportsColumnarLeases = hello.ReadsColumns;
         _sendsLargeResults = hello.Capabilities.Contains(WorkerMapper.LargeResultsCapability);
+        HasCodec = hello.Capabilities.Contains(EncodedValue.Capability);
         _supportsKeyColumn = hello.Capabilities.Contains(WorkerMapper.KeyColumnCapability);
 
         // During an election, wait for the result. That is faster than having the worker try the other nodes.

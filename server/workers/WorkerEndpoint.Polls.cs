@@ -52,7 +52,8 @@ internal sealed partial class WorkerEndpoint
             await node.YieldBeforeResumeAsync(leases);
             try
             {
-                return await new LongPoll(node, Math.Max(1, request.Max)) { Seat = caller.Seat }
+                var hasCodec = request.Capabilities.Contains(EncodedValue.Capability);
+                return await new LongPoll(node, Math.Max(1, request.Max)) { Seat = caller.Seat, HasCodec = hasCodec }
                     .PollAsync(CallerHeaders.GetQuotaKey(http), hello, wait, context.CancellationToken);
             }
             catch (SessionRejectedException e)

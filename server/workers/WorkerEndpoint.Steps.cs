@@ -87,7 +87,8 @@ internal sealed partial class WorkerEndpoint
     // Below feature level 3, a job's steps are in its raw state.
     private Engine.SaveState ToStateSave(SaveStepRequest request, LeaseHandle lease)
     {
-        if (request.Sleep is not null || request.Signal is not null)
+        if (request.Sleep is not null || request.Signal is not null
+            || (request.Step is { Value: var value } && EncodedValue.IsEncoded(value.Span)))
         {
             throw new FeatureNotEnabledException(FeatureLevels.Version1Rc3, node.FeatureLevel);
         }

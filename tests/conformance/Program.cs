@@ -51,6 +51,12 @@ builder.AddSched(catalog, sched =>
     sched.Timeout = TimeSpan.FromSeconds(60);
     sched.Slots = 2;
     sched.RunWorker = hasWorker;
+    if (Environment.GetEnvironmentVariable("CODEC_KEY") is { } key)
+    {
+        sched.Codec = new Sched.Sdk.AesGcmCodec(new Dictionary<string, string?> { ["a"] = key }, "a", key);
+        sched.EncodeErrors = Environment.GetEnvironmentVariable("CODEC_ERRORS") is not null;
+    }
+
     sched.Worker = static options => options with { StopGrace = TimeSpan.FromMilliseconds(500) };
     if (database is not null)
     {

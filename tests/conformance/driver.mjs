@@ -9,6 +9,7 @@ import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-ho
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BasicTracerProvider } from "@opentelemetry/sdk-trace-base";
 import {
+  AesGcmCodec,
   ChildFailed,
   Fail,
   JobFailedError,
@@ -23,7 +24,10 @@ const CLIENT = "node";
 const TUNING = { maxAttempts: 4, retryDelays: ["5s", "1m"], runTimeout: "2m" };
 
 const namespace = process.argv[2] === "--namespace" ? process.argv[3] : "conformance";
-const sched = new Sched({ namespace, name: CLIENT, timeout: "60s" });
+const { CODEC_KEY, CODEC_ERRORS } = process.env;
+const keys = { keys: { a: CODEC_KEY }, currentKeyId: "a", fingerprintKey: CODEC_KEY };
+const codec = CODEC_KEY ? new AesGcmCodec(keys) : undefined;
+const sched = new Sched({ namespace, name: CLIENT, timeout: "60s", codec, encodeErrors: Boolean(CODEC_ERRORS) });
 const queue = CLIENT;
 const gates = new Map();
 const handles = new Map();

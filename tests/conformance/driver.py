@@ -21,6 +21,7 @@ from opentelemetry import trace
 from opentelemetry.sdk.trace import TracerProvider
 
 from schedclient import (
+    AesGcmCodec,
     AsyncSched,
     ChildFailed,
     Fail,
@@ -39,8 +40,10 @@ KINDS = {False: "new", True: "duplicate"}
 UNPREFIXED = ("max_attempts", "on_conflict")
 TUNING = {"max_attempts": 4, "retry_delays": ["5s", "1m"], "run_timeout": "2m"}
 
-sched = AsyncSched(namespace=NAMESPACE, name=CLIENT, timeout=60)
-blocking = Sched(namespace=NAMESPACE, timeout=60)
+codec = AesGcmCodec({"a": secret}, "a", secret) if (secret := os.environ.get("CODEC_KEY")) else None
+encode_errors = "CODEC_ERRORS" in os.environ
+sched = AsyncSched(namespace=NAMESPACE, name=CLIENT, timeout=60, codec=codec, encode_errors=encode_errors)
+blocking = Sched(namespace=NAMESPACE, timeout=60, codec=codec)
 gates = defaultdict(asyncio.Event)
 thread_gates = defaultdict(threading.Event)
 handles = {}

@@ -19,7 +19,9 @@ public static class StateSteps
     private static readonly string[] Statuses = ["", "started", "waiting", "done"];
 
     /// <summary>Returns null if the state has another format, as a raw save may have.</summary>
-    public static List<Step>? Parse(ReadOnlyMemory<byte> state)
+    /// <param name="state">The raw state.</param>
+    /// <param name="readsRc1">Whether the format of 1.0.0-rc.1 counts. It does for workers, which continue it.</param>
+    public static List<Step>? Parse(ReadOnlyMemory<byte> state, bool readsRc1 = true)
     {
         if (state.IsEmpty)
         {
@@ -33,7 +35,7 @@ public static class StateSteps
             // A step whose value was lost has not finished.
             return document.RootElement.TryGetProperty("steps", out var steps)
                 ? [.. steps.EnumerateArray().Where(static each => each[1].GetString() != "lost").Select(ParseStep)]
-                : ParseRc1Steps(document.RootElement);
+                : readsRc1 ? ParseRc1Steps(document.RootElement) : null;
         }
         catch (Exception error) when (
             error is JsonException or InvalidOperationException or KeyNotFoundException or IndexOutOfRangeException)

@@ -82,8 +82,9 @@ public sealed class ScheduleForm
     /// <summary>True if the schedule was changed after the form had been opened.</summary>
     public bool IsStale => Fields.IsSent && !IsNew && Result.Etag != Present.Etag;
 
-    /// <summary>Whether the job's payload can be edited in the form. False if it is too long or binary.</summary>
+    /// <summary>Whether the job's payload can be edited: it is not too long, binary or encoded.</summary>
     public bool CanShowInput => Present.Job.Payload.Length <= InputCharsMax
+        && !EncodedValue.IsEncoded(Present.Job.Payload.Span)
         && !TextOf(Present.Job.Payload).AsSpan().ContainsAny('\uFFFD', '\0');
 
     internal static NonBusinessDayPolicy PolicyOf(ScheduleTimes times) =>

@@ -13,9 +13,10 @@ internal static class TriggerForm
 {
     private const string CrLf = "crlf";
 
-    /// <summary>Returns a payload as text; null if it is binary, because a text area would corrupt it.</summary>
+    /// <summary>Returns a payload as text; null if it is binary or encoded, and so cannot be edited.</summary>
     public static string? TextOf(ReadOnlySpan<byte> payload) =>
-        Utf8.IsValid(payload) && Encoding.UTF8.GetString(payload) is var text
+        !EncodedValue.IsEncoded(payload) && Utf8.IsValid(payload)
+            && Encoding.UTF8.GetString(payload) is var text
             && !text.Any(static each => char.IsControl(each) && each is not ('\n' or '\r' or '\t'))
             ? text
             : null;

@@ -182,6 +182,8 @@ internal sealed partial class JobService(
             Queues = settings.GetServedQueues(catalog),
             Slots = settings.Slots,
             Json = settings.Json,
+            Codec = settings.Codec,
+            EncodeErrors = settings.EncodeErrors,
             ShutdownTimeout = finish,
             ShutdownGrace = leave,
             Name = $"{application.ApplicationName}@{Environment.MachineName}/{Environment.ProcessId}",

@@ -105,6 +105,15 @@ public sealed class SchedOptions
     public JsonSerializerOptions Json { get; } = PayloadSerializer.NewOptions();
 
     /// <summary>
+    /// Encodes payloads, results, step values, cursors and signals, such as an <see cref="AesGcmCodec"/>. Default: the
+    /// application's <see cref="IPayloadCodec"/> service, if it has one.
+    /// </summary>
+    public IPayloadCodec? Codec { get; set; }
+
+    /// <summary>Whether <see cref="Codec"/> also encodes the errors of handlers. Default: false.</summary>
+    public bool EncodeErrors { get; set; }
+
+    /// <summary>
     /// Returns a connection to the transactional outbox's database (PostgreSQL, SQL Server, MySQL, MariaDB or SQLite):
     /// <c>_ => new NpgsqlConnection("...")</c>. Add more databases with <c>+=</c>. With EF Core, call
     /// <c>AddSchedOutbox</c> from Sched.EntityFrameworkCore instead.

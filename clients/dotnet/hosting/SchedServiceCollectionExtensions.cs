@@ -93,6 +93,7 @@ public static class SchedServiceCollectionExtensions
             addition.Configure(settings);
         }
 
+        settings.Codec ??= services.GetService<IPayloadCodec>();
         PayloadSerializer.Complete(settings.Json);
         return settings;
     }
@@ -122,6 +123,7 @@ public static class SchedServiceCollectionExtensions
             Namespace = settings.Namespace,
             ClientName = $"{application}@{Environment.MachineName}",
             Timeout = settings.Timeout,
+            Codec = settings.Codec,
             OrderedQueues = settings.GetOrderedQueues(),
 
             // Give each node a third of the timeout, so that there is time left to try another node if one hangs.

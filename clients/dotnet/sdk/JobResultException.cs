@@ -25,6 +25,9 @@ public sealed class JobResultException(JobInfo job) : Exception(Describe(job))
         { IsRedacted: true } =>
             $"Job '{job.Id}' succeeded, but this API token may not read its result. Use the token that submitted the "
             + "job, or a token with the operate role.",
+        { IsResultTruncated: false } when EncodedValue.Describe(job.Result.Span) is { } encoded =>
+            $"Job '{job.Id}' succeeded, but this client cannot decode its result {encoded}. Configure the codec, with "
+            + "the key that encoded the result.",
         _ => $"Job '{job.Id}' succeeded, but its result was truncated. Either it comes from a list, so get the job "
             + $"by its ID, or it exceeded {JobResult.MaxResultBytes} bytes. Store such results elsewhere and return a "
             + "reference.",

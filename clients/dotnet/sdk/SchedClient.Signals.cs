@@ -21,7 +21,7 @@ public sealed partial class SchedClient
     public Task SignalAsync(
         string id, string name, ReadOnlyMemory<byte> value = default, CancellationToken cancellationToken = default)
     {
-        var signal = ToSignal(id, name, value);
+        var signal = ToSignal(id, name, value, checksSize: !_core.Caller.Encoder.HasCodec);
         return _core.Executor.RunAsync(() => ApplyAsync(signal, cancellationToken));
     }
 
@@ -29,16 +29,19 @@ public sealed partial class SchedClient
     /// <inheritdoc cref="SignalAsync" path="/param[not(@name='cancellationToken')]"/>
     /// <exception cref="SchedException"><see cref="ErrorReasons.InvalidField"/>, as from the cluster.</exception>
     public static PreparedOperation PrepareSignal(string id, string name, ReadOnlyMemory<byte> value = default) =>
-        Serialize(OperationKind.Signal, ToSignal(id, name, value));
+        Serialize(OperationKind.Signal, ToSignal(id, name, value, checksSize: true));
 
-    private static V1.SignalJobRequest ToSignal(string id, string name, ReadOnlyMemory<byte> value)
+    // A codec changes the size, so only the cluster can check it then.
+    private static V1.SignalJobRequest ToSignal(string id, string name, ReadOnlyMemory<byte> value, bool checksSize)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
         ArgumentException.ThrowIfNullOrEmpty(name);
         FieldErrors.ThrowIfAny(errors =>
         {
             errors.Add("name", FieldRules.CheckLine(name));
-            errors.Add("value", FieldRules.CheckSignalValue(value.Span));
+            errors.Add("value", checksSize || FieldRules.CheckValue(value.Span) is null
+                ? FieldRules.CheckSignalValue(value.Span)
+                : null);
         });
         return new V1.SignalJobRequest { Id = id, Name = name, Value = ByteString.CopyFrom(value.Span) };
     }
@@ -46,6 +49,16 @@ public sealed partial class SchedClient
     private async Task<SchedException?> ApplyAsync(V1.SignalJobRequest signal, CancellationToken cancellationToken)
     {
         signal.Namespace = Namespace;
+        if (_core.Caller.Encoder.HasCodec)
+        {
+            var get = new V1.GetJobRequest { Namespace = Namespace, Id = signal.Id };
+            var job = await _core.Caller.CallAsync(
+                (invoker, options) => new V1Jobs(invoker).GetJobAsync(get, options), cancellationToken);
+            var value = signal.Value.IsEmpty ? ByteString.CopyFrom("true"u8) : signal.Value;
+            signal.Value = await _core.Caller.Encoder.EncodeAsync(
+                value, job.Spec.Key, $"{signal.Id}/{signal.Name}", cancellationToken);
+        }
+
         await _core.Caller.CallAsync(
             (invoker, options) => new V1Jobs(invoker).SignalJobAsync(signal, options), cancellationToken);
         return null;

@@ -144,9 +144,9 @@ public sealed partial class SchedClient : IDisposable
             return Task.FromCanceled<SubmittedJob>(cancellationToken);
         }
 
-        var submit = NewSubmit(request, cancellationToken);
-        _core.Inbox.Post(submit);
-        return submit.Completion.WaitAsync(cancellationToken);
+        return _core.Caller.Encoder.HasCodec
+            ? EncodeAndPostAsync(request, cancellationToken)
+            : PostAsync(request, cancellationToken);
     }
 
     /// <summary>
@@ -291,6 +291,19 @@ public sealed partial class SchedClient : IDisposable
         return job;
     }
 
+    private Task<SubmittedJob> PostAsync(JobRequest request, CancellationToken cancellationToken)
+    {
+        var submit = NewSubmit(request, cancellationToken);
+        _core.Inbox.Post(submit);
+        return submit.Completion.WaitAsync(cancellationToken);
+    }
+
+    private async Task<SubmittedJob> EncodeAndPostAsync(JobRequest request, CancellationToken cancellationToken) =>
+        await PostAsync(await EncodeAsync(request, cancellationToken), cancellationToken);
+
+    private async ValueTask<JobRequest> EncodeAsync(JobRequest request, CancellationToken cancellationToken) =>
+        JobRequest.Of(await _core.Caller.Encoder.EncodeAsync(request.ToMessage(request.Id), cancellationToken));
+
     // Prepares a submission on the caller's thread. If the request has no ID, the ID is left empty and generated later
     // on the client's task scheduler, because the ID generator is not thread-safe.
     private PendingSubmit NewSubmit(JobRequest request, CancellationToken cancellationToken)
@@ -315,6 +328,17 @@ public sealed partial class SchedClient : IDisposable
         IReadOnlyList<JobRequest> requests, CancellationToken cancellationToken)
     {
         var begun = _core.Options.TimeProvider.GetTimestamp();
+        if (_core.Caller.Encoder.HasCodec)
+        {
+            var encoded = new List<JobRequest>(requests.Count);
+            foreach (var request in requests)
+            {
+                encoded.Add(await EncodeAsync(request, cancellationToken));
+            }
+
+            requests = encoded;
+        }
+
         var pipeline = new SubmitPipeline<JobRequest>(
             static request => request.Proto, some => SubmitSomeAsync(some, cancellationToken), FailUnsent, CanResubmit);
         var results = await pipeline.SendAsync(BlockCall.SplitIntoRequests(requests, _core.Options.MaxJobsPerRequest));

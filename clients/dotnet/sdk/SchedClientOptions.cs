@@ -90,6 +90,12 @@ public sealed record SchedClientOptions
     /// </summary>
     public IReadOnlyDictionary<string, QueueOrdering>? OrderedQueues { get; init; }
 
+    /// <summary>
+    /// Encodes the payloads and signals that this client sends, and decodes what it reads, such as an
+    /// <see cref="AesGcmCodec"/>. A value that it cannot decode stays encoded. Default: null, no codec.
+    /// </summary>
+    public IPayloadCodec? Codec { get; init; }
+
     /// <summary>The time provider for clocks and timers. Default: the system clock.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 

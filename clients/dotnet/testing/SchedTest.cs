@@ -54,6 +54,7 @@ public sealed class SchedTest : IAsyncDisposable
             Endpoints = [TestNode.Address],
             Token = "",
             Namespace = services.GetRequiredService<SchedClient>().Namespace,
+            Codec = services.GetService<SchedOptions>()?.Codec,
             Connect = _ => Node.Connect(),
         });
     }

@@ -1,7 +1,9 @@
 import { Batch } from "./batch.js";
 import { Calendars } from "./calendars.js";
+import type { PayloadCodec } from "./codec.js";
 import { secretText } from "./credentials.js";
 import { type DefinitionServices, JobDefinition, submitPrepared } from "./definition.js";
+import { Encoder } from "./encoder.js";
 import { hasReason } from "./errors.js";
 import {
   type CancelOptions,
@@ -53,6 +55,7 @@ import { UnappliedDeclarations } from "./unapplied.js";
 import {
   type Duration,
   fields,
+  flag,
   invalid,
   list,
   milliseconds,
@@ -62,7 +65,7 @@ import {
   type Time,
   text,
 } from "./validation.js";
-import type { WireDeclaredQueue, WireScheduleSpec, WireSubmitted } from "./wire.js";
+import type { WireDeclaredQueue, WireJob, WireScheduleSpec, WireSubmitted } from "./wire.js";
 import type { Handler } from "./worker/context.js";
 import { runAsProcess } from "./worker/process.js";
 import { type WorkerOptions, workerSettings } from "./worker/settings.js";
@@ -89,6 +92,10 @@ export type SchedOptions = Optional<{
   timeout: Duration;
   /** Default: `console`. */
   logger: Logger;
+  /** Encodes payloads, results, step values, cursors and signals, such as an `AesGcmCodec`. Default: none. */
+  codec: PayloadCodec;
+  /** Whether the codec also encodes the errors of this client's handlers. Default: false. */
+  encodeErrors: boolean;
 }>;
 
 const URLS = /[^,\s]+/g;
@@ -104,6 +111,20 @@ const schedOptions = fields({
     (["info", "warn", "error"] as const).every((level) => typeof (value as Logger | null)?.[level] === "function")
       ? (value as Logger)
       : invalid(path, "an object with the methods info, warn and error", value),
+  codec: (value, path) => {
+    const codec = value as PayloadCodec | null;
+    const hasMethods = (["encode", "decode", "fingerprint"] as const).every(
+      (name) => typeof codec?.[name] === "function",
+    );
+    if (codec && hasMethods && /^[\w.-]{1,64}$/.test(codec.name ?? "")) return codec;
+
+    // The error must not show the value, which may hold keys.
+    throw new TypeError(
+      `${path} needs the methods encode, decode and fingerprint, and a name of 1 to 64 letters, digits, dots, ` +
+        "hyphens and underscores.",
+    );
+  },
+  encodeErrors: flag,
 } satisfies Schema<SchedOptions>);
 
 /** A client of a Sched cluster, and the registry of an application's jobs. It does not need to be closed. */
@@ -158,12 +179,14 @@ export class Sched {
     if (typeof options === "string" || Array.isArray(options)) invalid("options", "{ endpoints: [...] }", options);
     const checked = schedOptions(options, "options");
     const { endpoints, token, caFile, namespace, name, timeout = 30_000, logger = console } = checked;
+    if (checked.encodeErrors && !checked.codec) throw new TypeError("options.encodeErrors requires options.codec.");
     this.#transport = new Transport({
       urls: endpoints ?? process.env.SCHED_ENDPOINTS?.match(URLS) ?? ["http://127.0.0.1:7070"],
       token,
       caFile: caFile || process.env.SCHED_CA_FILE,
       namespace: namespace || process.env.SCHED_NAMESPACE,
       timeoutMs: timeout,
+      encoder: new Encoder(checked.codec, checked.encodeErrors),
     });
     this.#services = {
       transport: this.#transport,
@@ -418,7 +441,8 @@ export class Sched {
    */
   async findByUniqueKey(uniqueKey: string): Promise<JobInfo | undefined> {
     try {
-      return jobInfoOf(await this.#transport.request("GET", uniqueKeyPath(uniqueKey)));
+      const job = await this.#transport.request<WireJob>("GET", uniqueKeyPath(uniqueKey));
+      return jobInfoOf(await this.#transport.encoder.decode(job));
     } catch (error) {
       if (hasReason(error, "JOB_NOT_FOUND")) return undefined;
       throw error;
@@ -439,7 +463,12 @@ export class Sched {
 
   /** Opens a batch, whose name has 1 to 100 characters. Opening it again with the same follow-ups is idempotent. */
   async openBatch(name: string, options: BatchOptions = {}): Promise<Batch> {
-    const body = { name: nonEmptyText(name, "The batch name"), ...batchOptions(options, "options") };
+    nonEmptyText(name, "The batch name");
+    const body: Record<string, unknown> = { name };
+    for (const [field, job] of Object.entries(batchOptions(options, "options"))) {
+      body[field] = await this.#transport.encoder.encodeFollowUp(job, name);
+    }
+
     await this.#transport.request("POST", "/v1/batches", { body });
     return new Batch(this.#transport, name);
   }
@@ -469,7 +498,9 @@ export class Sched {
   // The outbox stores the same schedule.
   async #scheduleToPut(name: string, job: JobTemplate | string, options: ScheduleOptions): Promise<WireScheduleSpec> {
     const template = typeof job === "string" ? this.prepare(job) : job;
-    const spec = scheduleSpec(name, template, options, this.#submitMiddleware);
+    const spec = await this.#transport.encoder.encodeSchedule(
+      scheduleSpec(name, template, options, this.#submitMiddleware),
+    );
     return options.paused === false ? { ...spec, resume: true } : spec;
   }
 

@@ -185,7 +185,9 @@ export class JobDefinition<Payload, Result> {
   }
 
   async #send(spec: WireJobSpec): Promise<JobHandle<Result>> {
-    return new JobHandle(this.#services.transport, await this.#services.submitter.submit(spec));
+    const { transport, submitter } = this.#services;
+    const encoded = transport.encoder.hasCodec ? await transport.encoder.encodeJob(spec, spec.id) : spec;
+    return new JobHandle(transport, await submitter.submit(encoded));
   }
 }
 
@@ -215,7 +217,8 @@ async function submitAll<Result>(
   { submitter, transport }: DefinitionServices,
   specs: WireJobSpec[],
 ): Promise<JobHandle<Result>[]> {
-  const results = (await Promise.allSettled(submitter.submitMany(specs))).map((result) =>
+  const encoded = transport.encoder.hasCodec ? await submitter.encode(specs) : specs;
+  const results = (await Promise.allSettled(submitter.submitMany(encoded))).map((result) =>
     result.status === "fulfilled" ? new JobHandle<Result>(transport, result.value) : (result.reason as Error),
   );
   if (results.every((result) => result instanceof JobHandle)) return results;

@@ -159,10 +159,10 @@ export class JobHandle<Result = unknown> {
    * Waits like `wait`, and returns the handler's result.
    *
    * @throws {JobFailedError} The job finished in a state other than `SUCCEEDED`.
-   * @throws {ResultError} The result exceeds 256 KiB or is not JSON.
+   * @throws {ResultError} The result exceeds 256 KiB, is not JSON or cannot be decoded.
    */
   async result(options: WaitOptions = {}): Promise<Result> {
-    const job = await this.#waitUntilFinal(options);
+    const job = await this.#transport.encoder.tryDecode(await this.#waitUntilFinal(options), "result");
     this.#state = job.state;
     if (job.state !== "SUCCEEDED") throw new JobFailedError(job.id, job.state, job.error);
     return decodeResult(job) as Result;
@@ -191,14 +191,17 @@ export class JobHandle<Result = unknown> {
   }
 
   /** @internal Returns the request of `signal`, without the job's ID. The outbox stores it. */
-  async signalRequest(name: string, value: [value?: unknown]): Promise<object> {
+  async signalRequest(name: string, value: [value?: unknown], knownKey?: string): Promise<object> {
     // A missing property, as in `body.approved`, must not become the default, which approves.
     if (value.length > 0 && value[0] === undefined) {
       throw new TypeError("A signal's value cannot be undefined. Omit the argument to send true.");
     }
 
-    const json = Buffer.from(encodeSignal(value[0]));
-    return { name: nonEmptyText(name, "The signal's name"), value_base64: json.toString("base64") };
+    nonEmptyText(name, "The signal's name");
+    const [json, { encoder }] = [encodeSignal(value[0]), this.#transport];
+    const key = encoder.hasCodec ? (knownKey ?? (await this.#readKey())) : "";
+    const stored = await encoder.encodeText(json, key, `${this.id}/${name}`);
+    return { name, value_base64: Buffer.from(stored).toString("base64") };
   }
 
   /** Runs a dead job again, with a new set of attempts. It is not retried after a lost response. */
@@ -223,13 +226,17 @@ export class JobHandle<Result = unknown> {
     return this.#state;
   }
 
+  async #readKey(): Promise<string> {
+    return (await this.#transport.request<{ key?: string }>("GET", jobPath(this.id))).key ?? "";
+  }
+
   #waitUntilFinal(options: WaitOptions): Promise<WireJob> {
     return waitUntil<WireJob>(this.#transport, jobPath(this.id), isFinal, options);
   }
 
-  #update(job: WireJob): JobInfo {
+  async #update(job: WireJob): Promise<JobInfo> {
     this.#state = job.state;
-    return jobInfoOf(job);
+    return jobInfoOf(await this.#transport.encoder.decode(job));
   }
 }
 

@@ -1,6 +1,8 @@
+export { AesGcmCodec, type AesGcmOptions } from "./aes-gcm.js";
 export type { Batch, BatchInfo, BatchState } from "./batch.js";
 export type { CalendarInfo, CalendarOptions, CalendarResult, Calendars, Weekday } from "./calendars.js";
 export { Sched, type SchedOptions } from "./client.js";
+export { CodecError, KeyDeletedError, type PayloadCodec } from "./codec.js";
 export type { JobDefinition } from "./definition.js";
 export {
   ChildFailed,

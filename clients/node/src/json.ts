@@ -30,7 +30,10 @@ export function encodePayload(payload: unknown, contentType: unknown): Record<st
   return { payload: isText ? payload : JSON.stringify(payload, rejectChangedPayload), content_type: type };
 }
 
-export function decodePayload({ payload, payload_base64: base64, content_type: type = "" }: WireLease): unknown {
+export function decodePayload(job: WireLease): unknown {
+  const { payload, payload_base64: base64, content_type: type = "" } = job;
+  if (job.codec_error) throw new Error(job.codec_error);
+
   // The API returns text with control characters as base64, and bytes that happen to be text as a string.
   if (base64 !== undefined) {
     const bytes = Buffer.from(base64, "base64");
@@ -63,6 +66,7 @@ export function encodeResult(result: unknown): string | null {
 export function decodeResult(job: WireResult): unknown {
   if (job.deleted) throw new ResultError(job.id, "The job was deleted.");
   if (job.redacted) throw new ResultError(job.id, "This API token may not read it. Use the submitter's token.");
+  if (job.codec_error) throw new ResultError(job.id, job.codec_error);
   if (job.result_truncated) {
     throw new ResultError(
       job.id,

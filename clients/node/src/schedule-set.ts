@@ -39,6 +39,7 @@ export class ScheduleSet {
   readonly #build: string;
   readonly #process = String(randomInt(2 ** 48 - 1));
   readonly #reported = new Set<string>();
+  #encoded: WireScheduleSpec[] | undefined;
   #previous = { settled: false, was_owner: false };
   #onQueuesDeclared = () => {};
 
@@ -117,7 +118,8 @@ export class ScheduleSet {
 
   async #sendDeclarations(signal: AbortSignal | undefined): Promise<WireAppliedSet> {
     try {
-      const fields = { schedules: this.#declared, queues: this.#queues, ...this.#previous };
+      this.#encoded ??= await Promise.all(this.#declared.map((each) => this.#transport.encoder.encodeSchedule(each)));
+      const fields = { schedules: this.#encoded, queues: this.#queues, ...this.#previous };
       const response = await this.#sendInParts(fields, signal);
       this.#previous = { settled: response.settled ?? false, was_owner: response.is_owner ?? false };
       return response;

@@ -74,7 +74,8 @@ export function schedulePath(name: string): string {
 }
 
 export async function getSchedule(transport: Transport, name: string): Promise<ScheduleInfo> {
-  return scheduleInfoOf(await transport.request("GET", schedulePath(name)));
+  const schedule = await transport.request<WireSchedule>("GET", schedulePath(name));
+  return scheduleInfoOf(await transport.encoder.tryDecode(schedule, "payload"));
 }
 
 export async function* listSchedules(transport: Transport, filter: ScheduleFilter): AsyncGenerator<ScheduleInfo, void> {
@@ -86,7 +87,7 @@ export async function* listSchedules(transport: Transport, filter: ScheduleFilte
   while (true) {
     type Page = { schedules?: WireSchedule[]; next_page_token?: string };
     const page = await transport.request<Page>("GET", `/v1/schedules?${query}`);
-    yield* (page.schedules ?? []).map(scheduleInfoOf);
+    yield* ((await transport.encoder.tryDecode(page, "payload")).schedules ?? []).map(scheduleInfoOf);
     if (!page.next_page_token) return;
     query.set("page_token", page.next_page_token);
   }

@@ -82,6 +82,13 @@ export class Submitter {
     return traceSubmit(spec, () => send(JSON.stringify(spec)));
   }
 
+  /** Applies the codec, once. So a job whose ID is generated later needs no fingerprint. */
+  async encode(specs: WireJobSpec[]): Promise<WireJobSpec[]> {
+    const encoded: WireJobSpec[] = [];
+    for (const spec of specs) encoded.push(await this.#transport.encoder.encodeJob(spec, spec.id));
+    return encoded;
+  }
+
   async #enqueue(
     spec: WireJobSpec,
     queue: Submission[],

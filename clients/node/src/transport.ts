@@ -6,6 +6,7 @@ import { CaFile } from "./ca-file.js";
 import { NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS } from "./contract.js";
 import { Credentials } from "./credentials.js";
 import { Deadline } from "./deadline.js";
+import { Encoder } from "./encoder.js";
 import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
 import { messageOf, SchedError, UNAVAILABLE } from "./errors.js";
 import { parseOr } from "./json.js";
@@ -30,6 +31,8 @@ const ORDERING_MS = 10_000;
 
 const NON_IDEMPOTENT = new RegExp(`^(${NON_IDEMPOTENT_ROUTES.join("|")})$`);
 
+const NO_CODEC = new Encoder();
+
 const UNKNOWN = 2;
 const RESOURCE_EXHAUSTED = 8;
 const UNAUTHENTICATED = 16;
@@ -46,6 +49,7 @@ export interface TransportSettings {
   caFile: string | undefined;
   namespace: string | undefined;
   timeoutMs: number;
+  encoder?: Encoder;
 }
 
 export interface RequestOptions {
@@ -82,6 +86,7 @@ export class Transport {
   readonly orderings = new Map<string, string>();
   readonly namespace: string | undefined;
   readonly #orderingDue = new Map<string, number>();
+  readonly #encoder: Encoder;
 
   constructor(settings: TransportSettings) {
     this.caFile = settings.caFile ? new CaFile(settings.caFile) : undefined;
@@ -89,6 +94,12 @@ export class Transport {
     this.timeoutMs = settings.timeoutMs;
     this.credentials = new Credentials(settings.token);
     this.namespace = settings.namespace;
+    this.#encoder = settings.encoder ?? NO_CODEC;
+  }
+
+  /** The test mode records jobs as they are. */
+  get encoder(): Encoder {
+    return Transport.standIn ? NO_CODEC : this.#encoder;
   }
 
   #headers(): Record<string, string> {

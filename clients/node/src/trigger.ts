@@ -32,7 +32,8 @@ export async function trigger<Result>(
   }
 
   const { payload, payload_base64 } = encodePayload(options.payload, job.content_type ?? "");
-  const body = { payload, payload_base64, operation_id: options.operationId ?? randomBytes(8).toString("hex") };
+  const id = options.operationId ?? randomBytes(8).toString("hex");
+  const body = await transport.encoder.encodeJob({ payload, payload_base64, operation_id: id }, id, job.key);
   const run = await transport.request<WireSubmitted>("POST", `${path}:trigger`, { body });
 
   // Only this call's own retry can have used a generated ID.

@@ -44,6 +44,8 @@ export interface WireResult {
   result_truncated?: boolean | undefined;
   deleted?: boolean;
   redacted?: boolean;
+  /** Set by the client, if it cannot decode the result. */
+  codec_error?: string;
 }
 
 export interface WireSavedState {
@@ -215,6 +217,8 @@ export interface WireLease extends WireSavedState {
   parent_result?: unknown;
   parent_result_base64?: string;
   parent_result_truncated?: boolean;
+  /** Set by the client, if it cannot decode the payload of a schedule's job. */
+  codec_error?: string;
   save_number?: string;
   has_saved?: boolean;
   cancelling?: boolean;

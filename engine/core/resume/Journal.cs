@@ -87,8 +87,11 @@ public sealed record Journal
 /// <summary>Stands for a named value. An empty value has the hash 0.</summary>
 public readonly record struct ValueSummary(ulong NameHash, ulong ValueHash, long Bytes)
 {
+    /// <summary>What equal values have in common. The size of an encoded value can change with its key.</summary>
+    internal (ulong Name, ulong Value) Identity => (NameHash, ValueHash);
+
     internal static ValueSummary Of(string name, ReadOnlySpan<byte> value) =>
-        new(HashName(name), value.IsEmpty ? 0 : ContentHash.HashBytes(value), value.Length);
+        new(HashName(name), value.IsEmpty ? 0 : ContentHash.HashBytes(EncodedValue.GetIdentity(value)), value.Length);
 
     internal static ulong HashName(string name) =>
         name.Length == 0 ? 0 : ContentHash.HashBytes(Encoding.UTF8.GetBytes(name));

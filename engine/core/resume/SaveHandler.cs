@@ -201,7 +201,7 @@ internal sealed partial class SaveHandler(
                 savedStates.PutStep(row, step);
                 isProgress = step.Status is StepStatus.Finished or StepStatus.AwaitsSignal
                     || (step is { Suspension: null, Value.IsEmpty: false }
-                        && journal.LastStep != old.Journal?.LastStep);
+                        && journal.LastStep.Identity != old.Journal?.LastStep.Identity);
                 break;
             default:
                 savedStates.Put(row with { Step = old.Step });

@@ -158,7 +158,7 @@ internal sealed partial class SavedStateTable(
             : SavedStateView.Serialize(ref fields, pair.Value));
 
     private static ulong HashSignal(long seq, ValueSummary signal) =>
-        HashMixer.CombineAll(seq, signal.ComputeStateHash());
+        HashMixer.CombineAll(seq, (long)signal.NameHash, (long)signal.ValueHash);
 
     private void ChargeUntilCompacted(SavedStateView row)
     {

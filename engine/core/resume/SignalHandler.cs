@@ -68,7 +68,7 @@ internal sealed class SignalHandler(
         if (!isAwaited && journal.FindSignal(signal.Name) is >= 0 and var index)
         {
             return journal.Signals[index] is not { Bytes: > 0 } first ? ResultCode.SignalTimedOut
-                : first == ValueSummary.Of(signal.Name, signal.Value.Span) ? ResultCode.Duplicate
+                : first.Identity == ValueSummary.Of(signal.Name, signal.Value.Span).Identity ? ResultCode.Duplicate
                 : ResultCode.AlreadySignalled;
         }
 

@@ -1,4 +1,5 @@
 using Sched.Engine;
+using Sched.Wire.Format;
 
 namespace Sched.Leader;
 
@@ -23,6 +24,20 @@ public sealed record DeliveredBlock(
     internal LeaseView[] UnreadableLeases { get; init; } = [];
 
     public int RunCount => ColumnarLeases?.Leases.Length ?? Runs.Length;
+
+    /// <summary>Separates the leases of the jobs that only a worker with a payload codec can read.</summary>
+    internal (DeliveredBlock Clear, LeaseView[] Encoded) SplitOffEncodedJobs()
+    {
+        var mayHaveAny = ColumnarLeases?.JobSlices.Any(static slice =>
+                EncodedValue.MayBeIn(slice.Jobs.BodySuffixes.Span)
+                || EncodedValue.MayBeIn(slice.Jobs.SharedSpec.Body.Span))
+            ?? Array.Exists(Runs, static run => EncodedValue.MayBeIn(run.Job.Spec.Body.Span));
+        var runs = mayHaveAny ? Runs.ToLookup(static run => NeedsCodec(run.Job.Spec.Body)) : null;
+        return runs?.Contains(true) == true
+            ? (this with { FirstToken = FencingToken.None, ColumnarLeases = null, Runs = [.. runs[false]] },
+                [.. runs[true].Select(static run => run.Lease)])
+            : (this, []);
+    }
 
     /// <summary>
     /// Splits a redelivered block into parts no larger than a normal grant, because workers reject oversized messages.
@@ -51,6 +66,9 @@ public sealed record DeliveredBlock(
 
         return parts.Select(part => this with { Runs = [.. part] });
     }
+
+    private static bool NeedsCodec(ReadOnlyMemory<byte> body) => JobBody.Read(body) is var read
+        && (EncodedValue.IsEncoded(read.Payload.Span) || EncodedValue.IsEncoded(read.PredecessorResult.Span));
 }
 
 /// <summary>A leased run and its job.</summary>

@@ -10,11 +10,11 @@ namespace Sched.Leader;
 /// </summary>
 /// <param name="sink">The connection.</param>
 /// <param name="payloads">Reads the leased jobs' payloads.</param>
-/// <param name="snooze">Ends leases that cannot be delivered because their job records are corrupt.</param>
+/// <param name="snooze">Ends leases that cannot be delivered, without using an attempt.</param>
 /// <param name="adjustBacklog">Adds to the <see cref="DeliveryBacklog"/>, or subtracts from it.</param>
 /// <param name="logger">The logger.</param>
 internal sealed partial class WorkerSendQueue(
-    IWorkerSink sink, PayloadSource payloads, Func<LeaseView[], Task> snooze, Action<long> adjustBacklog,
+    IWorkerSink sink, PayloadSource payloads, Func<AckItem[], Task> snooze, Action<long> adjustBacklog,
     ILogger logger)
 {
     /// <summary>
@@ -22,6 +22,12 @@ internal sealed partial class WorkerSendQueue(
     /// this, the connection is closed, and the worker gets those that still apply when it resumes its session.
     /// </summary>
     public const int MaxPendingNotices = 2 * Limits.MaxLeasesPerSession;
+
+    private static readonly byte[] RecordCorrupt =
+        [.. "RECORD_CORRUPT: the leader could not read this job from its store."u8];
+
+    private static readonly byte[] CodecMissing =
+        [.. "CODEC_MISSING: the job is encoded, but the worker has no payload codec. Configure its codec."u8];
 
     private readonly Queue<(Action Send, long Blocks)> _pendingNotices = new();
 
@@ -120,14 +126,17 @@ internal sealed partial class WorkerSendQueue(
         try
         {
             var block = await payloads.LoadLeasedJobsAsync(firstToken, leases, () => !_isClosed);
-            foreach (var part in block.SplitForRedelivery().Where(part => !_isClosed && part.RunCount > 0))
+            var (readable, encoded) = sink.HasCodec ? (block, []) : block.SplitOffEncodedJobs();
+            foreach (var part in readable.SplitForRedelivery().Where(part => !_isClosed && part.RunCount > 0))
             {
                 sink.SendLeases(part);
             }
 
-            if (!_isClosed && block.UnreadableLeases.Length > 0)
+            if (!_isClosed && block.UnreadableLeases.Length + encoded.Length > 0)
             {
-                _ = SnoozeAsync(block.UnreadableLeases);
+                var withheld = ToAcks(encoded, CodecMissing);
+                sink.OnLeasesWithheld(withheld);
+                _ = SnoozeAsync([.. ToAcks(block.UnreadableLeases, RecordCorrupt), .. withheld]);
             }
         }
         catch (Exception error)
@@ -140,12 +149,15 @@ internal sealed partial class WorkerSendQueue(
         _ = RemoveFromBacklogAsync(bytes);
     }
 
+    private static AckItem[] ToAcks(LeaseView[] leases, byte[] error) =>
+        [.. leases.Select(lease => new AckItem(lease.Run.Seq, lease.Token, AckType.UnsupportedType, error))];
+
     // Notices do not wait for this, because it takes a commit, and is repeated after an unknown outcome.
-    private async Task SnoozeAsync(LeaseView[] leases)
+    private async Task SnoozeAsync(AckItem[] acks)
     {
         try
         {
-            await snooze(leases);
+            await snooze(acks);
         }
         catch (Exception error)
         {

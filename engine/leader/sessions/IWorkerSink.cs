@@ -5,6 +5,14 @@ namespace Sched.Leader;
 /// <summary>The leader's side of a worker connection. Methods are called on the scheduler and must not block.</summary>
 public interface IWorkerSink
 {
+    /// <summary>Whether the worker has a payload codec. Only then does it get encoded jobs.</summary>
+    bool HasCodec => false;
+
+    /// <summary>Reports the acks with which the leader returns encoded jobs instead of sending them.</summary>
+    void OnLeasesWithheld(AckItem[] acks)
+    {
+    }
+
     /// <summary>Sends new leases, or resends leases that the worker did not list when it resumed its session.</summary>
     void SendLeases(DeliveredBlock block);
 

@@ -50,17 +50,15 @@ internal sealed partial class SessionTracker
     }
 
     private WorkerSendQueue CreateSendQueue(LiveSession session, IWorkerSink sink) => new(
-        sink, _payloadSource, leases => ReleaseCorruptLeasesAsync(session, leases),
+        sink, _payloadSource, acks => ReleaseUndeliveredLeasesAsync(session, acks),
         bytes => _dispatcher.Backlog.Adjust(session, bytes), _logger);
 
-    // Releases leases whose job records are corrupt, so that they do not occupy worker slots. Acking them as an
-    // unsupported type does not use up an attempt. The jobs become ready again within a minute, and another leader may
+    // Releases leases that cannot be delivered, so that they do not occupy worker slots. Acking them as an unsupported
+    // type does not use up an attempt. The jobs become ready again within a minute, and another leader or worker may
     // be able to read them. A lease that may have started is left to its worker.
-    private async Task ReleaseCorruptLeasesAsync(LiveSession session, LeaseView[] leases)
+    private async Task ReleaseUndeliveredLeasesAsync(LiveSession session, AckItem[] acks)
     {
-        ReadOnlyMemory<byte> error = "RECORD_CORRUPT: the leader could not read this job from its store."u8.ToArray();
-        AckItem[] items = [.. leases.Where(lease => !session.StartedLeaseTokens.Contains(lease.Token.Value))
-            .Select(lease => new AckItem(lease.Run.Seq, lease.Token, AckType.UnsupportedType, error))];
+        var items = Array.FindAll(acks, ack => !session.StartedLeaseTokens.Contains(ack.Token.Value));
         long[] tokens = [.. items.Select(static item => item.Token.Value)];
         if (items.Length > 0)
         {

@@ -27,7 +27,7 @@ internal sealed class StepReader(Replica node, SavedStateView row)
     /// <summary>Returns a page of the steps of a running job.</summary>
     public async Task<ListStepsResponse> ListAsync(int firstIndex)
     {
-        var inState = firstIndex > 0 ? [] : ParseState(await ReadStateAsync());
+        var inState = firstIndex > 0 ? [] : ParseState(await ReadStateAsync(), readsRc1: true);
         var (page, bytes) = (new ListStepsResponse { Steps = { inState ?? [] }, HasRawState = inState is null }, 0);
         await foreach (var record in ReadAsync(ValueKind.Step, Enumerable.Range(0, StepCount).Skip(firstIndex)))
         {
@@ -53,7 +53,7 @@ internal sealed class StepReader(Replica node, SavedStateView row)
         var state = await ReadStateAsync();
         (message.SavedState, message.Step) = (Wrap(state), row.Step);
         message.WaitsForSignal = node.Host.Read(engine => engine.SavedStates.FindAwaitedSignal(row.RunSeq)) ?? "";
-        var steps = (ParseState(state) ?? [])
+        var steps = (ParseState(state, readsRc1: false) ?? [])
             .ConvertAll(static step => Summarize(step.State, new(default, step.Value.Memory) { Name = step.Name }));
         await foreach (var record in ReadAsync(ValueKind.Step, Enumerable.Range(0, StepCount), MaxReadBytesToShow))
         {
@@ -86,9 +86,9 @@ internal sealed class StepReader(Replica node, SavedStateView row)
     private async Task<ReadOnlyMemory<byte>> ReadStateAsync() =>
         row.StateKey is { } key ? (await node.RecordReader.ReadValuesAsync([key]))[0].Value : row.State;
 
-    private List<Step>? ParseState(ReadOnlyMemory<byte> state)
+    private List<Step>? ParseState(ReadOnlyMemory<byte> state, bool readsRc1)
     {
-        var steps = StateSteps.Parse(state);
+        var steps = StateSteps.Parse(state, readsRc1);
         steps?.ForEach(step => step.State = GetState(step.State, mayWait: row.Journal is null or { WaitingStep: "" }));
         return steps;
     }

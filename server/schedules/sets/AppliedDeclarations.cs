@@ -1,4 +1,5 @@
 using System.Text;
+using Google.Protobuf;
 using Sched.Engine;
 using ScheduleSpec = Sched.V1.ScheduleSpec;
 
@@ -43,8 +44,22 @@ internal sealed record AppliedDeclarations(long[] Hashes)
 
     private static long ComputeBuildHash(string build) => ComputeHash("", Encoding.UTF8.GetBytes(build));
 
-    private static long ComputeHash(ScheduleSpec declared) =>
-        ComputeHash(declared.Name, ScheduleRequestConverter.Serialize(declared));
+    private static long ComputeHash(ScheduleSpec declared)
+    {
+        var comparable = declared.Clone();
+        KeepOnlyIdentities(comparable.Job);
+        return ComputeHash(declared.Name, ScheduleRequestConverter.Serialize(comparable));
+    }
+
+    private static void KeepOnlyIdentities(V1.JobSpec? job)
+    {
+        if (job is not null)
+        {
+            job.Payload = ByteString.CopyFrom(EncodedValue.GetIdentity(job.Payload.Span));
+            KeepOnlyIdentities(job.OnSuccess);
+            KeepOnlyIdentities(job.OnDead);
+        }
+    }
 
     private static long ComputeHash(string name, byte[] content) =>
         unchecked((long)((ContentHash.HashBytes(Encoding.UTF8.GetBytes(name)) << 32)

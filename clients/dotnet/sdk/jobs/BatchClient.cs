@@ -54,10 +54,12 @@ public sealed class BatchClient
             OnSuccess = onSuccess?.ToMessage(onSuccess.Id),
             OnFinish = onFinish?.ToMessage(onFinish.Id),
         };
-        return _core.CallAsync(
-            (invoker, options) => new V1Jobs(invoker).OpenBatchAsync(request, options),
-            static batch => new BatchInfo(batch),
-            cancellationToken);
+        return _core.Executor.RunAsync(async () =>
+        {
+            var encoded = await _core.Caller.Encoder.EncodeAsync(request, cancellationToken);
+            return new BatchInfo(await _core.Caller.CallAsync(
+                (invoker, options) => new V1Jobs(invoker).OpenBatchAsync(encoded, options), cancellationToken));
+        });
     }
 
     /// <summary>

@@ -265,6 +265,7 @@ public sealed class JobInfo(V1.Job message)
     /// </exception>
     public ReadOnlyMemory<byte> EnsureResult() =>
         State == JobState.Succeeded && !(IsResultTruncated || IsRedacted || IsDeleted)
+        && !EncodedValue.IsEncoded(Result.Span)
             ? Result
             : throw new JobResultException(this);
 }

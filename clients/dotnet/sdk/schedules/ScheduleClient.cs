@@ -75,6 +75,11 @@ public sealed class ScheduleClient
         V1.PutSchedule[] puts = [.. schedules.Select(Messages.ToPut)];
         return _core.Executor.RunAsync(async () =>
         {
+            for (var i = 0; i < puts.Length; i++)
+            {
+                puts[i] = await _core.Caller.Encoder.EncodeAsync(puts[i], cancellationToken);
+            }
+
             var results = new List<ScheduleResult>(puts.Length);
             foreach (var part in RequestChunker.Cut(puts, RequestChunker.MaxItems))
             {
@@ -526,7 +531,9 @@ public sealed class ScheduleClient
             };
             if (payload is not null)
             {
-                request.Payload = payload;
+                var schedule = _core.Caller.Encoder.HasCodec ? await GetAsync(name, cancellationToken) : null;
+                request.Payload = await _core.Caller.Encoder.EncodeAsync(
+                    payload, schedule?.Proto.Spec.Job.Key ?? "", request.OperationId, cancellationToken);
             }
 
             var answer = Messages.ToSubmitted(await _core.Caller.CallAsync(

@@ -58,9 +58,14 @@ public sealed partial class JobContext
     /// </summary>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="OperationCanceledException">The handler must stop; see <see cref="StopReason"/>.</exception>
+    /// <exception cref="SchedException">The worker's codec cannot decode a result.</exception>
     public async Task<IReadOnlyList<AwaitedTarget>> GetDependenciesAsync(
-        CancellationToken cancellationToken = default) =>
-        Messages.ToAwaited((await ListAwaitedAsync(cancellationToken)).Dependencies);
+        CancellationToken cancellationToken = default)
+    {
+        // The handler cannot resume at this call, so a failure is an ordinary exception.
+        var decoder = new ResponseDecoder(Encoder, mustDecode: true, cancellationToken);
+        return Messages.ToAwaited((await decoder.DecodeAsync(await ListAwaitedAsync(cancellationToken))).Dependencies);
+    }
 
     /// <summary>
     /// Saves a raw value that every later attempt receives as <see cref="SavedState"/>. The request is retried until
@@ -152,7 +157,7 @@ public sealed partial class JobContext
     /// <summary>Reads the outcomes and results of the last suspension's targets. There are none before it.</summary>
     internal async Task<WaitOutcome> GetWaitOutcomeAsync(CancellationToken cancellationToken = default)
     {
-        var awaited = await ListAwaitedAsync(cancellationToken);
+        var awaited = await DecodeAsync(await ListAwaitedAsync(cancellationToken), cancellationToken);
         return new WaitOutcome(Messages.ToAwaited(awaited.Targets), awaited.TimedOut);
     }
 

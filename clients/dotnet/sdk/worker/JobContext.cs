@@ -74,7 +74,7 @@ public sealed partial class JobContext
     public string Key => _columns?.KeyOf(_position) ?? Proto.Key;
 
     /// <summary>The submitted data, up to 256 KiB.</summary>
-    public ReadOnlyMemory<byte> Payload => _columns?.PayloadOf(_position) ?? Proto.Payload.Memory;
+    public ReadOnlyMemory<byte> Payload => _message?.Payload.Memory ?? _columns!.PayloadOf(_position);
 
     /// <summary>The payload's format, such as <c>application/json</c>; empty if it was not given.</summary>
     public string ContentType => Proto.ContentType;

@@ -34,7 +34,13 @@ public sealed class JobResult
 
     internal static JobResult UnsupportedType { get; } = new(JobResultKind.UnsupportedType);
 
-    internal ByteString Output { get; private init; } = ByteString.Empty;
+    /// <summary>The output before any codec, which may make an oversized output fit.</summary>
+    internal ByteString WholeOutput { get; private init; } = ByteString.Empty;
+
+    /// <summary>The output with at most one byte over the limit, so that the cluster marks it as truncated.</summary>
+    internal ByteString Output => WholeOutput.Length <= MaxResultBytes
+        ? WholeOutput
+        : UnsafeByteOperations.UnsafeWrap(WholeOutput.Memory[..(MaxResultBytes + 1)]);
 
     internal string Error { get; }
 
@@ -46,7 +52,7 @@ public sealed class JobResult
 
     internal bool PausesQueue { get; private init; }
 
-    internal bool IsPlainSuccess => Kind == JobResultKind.Success && Output.Length == 0;
+    internal bool IsPlainSuccess => Kind == JobResultKind.Success && WholeOutput.IsEmpty;
 
     /// <summary>The job has succeeded.</summary>
     public static JobResult Success() => Plain;
@@ -55,12 +61,8 @@ public sealed class JobResult
     /// <param name="output">
     /// The result, up to 256 KiB. Of a larger result, only the first 4 KiB are stored, and the worker logs a warning.
     /// </param>
-    public static JobResult Success(ReadOnlySpan<byte> output) => new(JobResultKind.Success)
-    {
-        // Keep one byte more than the limit, so that the cluster can tell that the result was too long and mark it as
-        // truncated.
-        Output = ByteString.CopyFrom(output[..Math.Min(output.Length, MaxResultBytes + 1)]),
-    };
+    public static JobResult Success(ReadOnlySpan<byte> output) =>
+        new(JobResultKind.Success) { WholeOutput = ByteString.CopyFrom(output) };
 
     /// <summary>The job has failed permanently: it is dead, even if attempts are left.</summary>
     /// <param name="reason">A human-readable reason, truncated to 5 KiB.</param>
@@ -144,6 +146,9 @@ public sealed class JobResult
         new(JobResultKind.Retry, string.Create(
             CultureInfo.InvariantCulture,
             $"RUN_TIMEOUT: it ran for longer than {runTimeout.TotalSeconds} s. {words}").TrimEnd());
+
+    internal JobResult WithError(string error) =>
+        new(Kind, error) { WholeOutput = WholeOutput, Delay = Delay, Until = Until, PausesQueue = PausesQueue };
 
     // Clamps a delay to the allowed range. It does not throw, because the handler has already done its work, and an
     // exception would make the job run again.

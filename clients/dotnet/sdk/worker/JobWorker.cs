@@ -143,6 +143,11 @@ public sealed class JobWorker
                 $"A worker must have {FieldRanges.Hello.QueuesLength} queues.", nameof(options));
         }
 
+        if (!new PayloadEncoder(options.Codec).HasCodec && options.EncodeErrors)
+        {
+            throw new ArgumentException("EncodeErrors requires a Codec.", nameof(options));
+        }
+
         var ttl = new DurationRange(FieldRanges.Hello.TtlMs.Min, FieldRanges.Hello.TtlMs.Max);
         if (options.SessionTtl < ttl.Min || options.SessionTtl > ttl.Max)
         {

@@ -116,6 +116,15 @@ public sealed record JobWorkerOptions
     /// </summary>
     public bool ReadsSavedState { get; init; } = true;
 
+    /// <summary>
+    /// Decodes what handlers read, and encodes their results, step values, cursors and children, such as an
+    /// <see cref="AesGcmCodec"/>. Default: null, so the worker gets no encoded jobs.
+    /// </summary>
+    public IPayloadCodec? Codec { get; init; }
+
+    /// <summary>Whether <see cref="Codec"/> also encodes the errors of handlers. Default: false.</summary>
+    public bool EncodeErrors { get; init; }
+
     /// <summary>False for handlers that read only raw state.</summary>
     internal bool ReadsSteps { get; init; } = true;
 

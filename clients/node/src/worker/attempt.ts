@@ -1,4 +1,5 @@
 import { format } from "node:util";
+import { CodecError, KeyDeletedError } from "../codec.js";
 import { MAX_PROGRESS_NOTE_CHARS, MAX_RESULT_BYTES } from "../contract.js";
 import { childSpecs } from "../definition.js";
 import {
@@ -19,7 +20,7 @@ import { runWithMiddleware } from "../middleware.js";
 import { traceRun } from "../tracing.js";
 import { invalid, milliseconds, text } from "../validation.js";
 import { awaitedTargetOf } from "../waits.js";
-import type { WireAck, WireAwaited, WireChildSpec, WireLease } from "../wire.js";
+import type { WireAck, WireChildSpec, WireLease } from "../wire.js";
 import type { AckBatcher } from "./ack-batcher.js";
 import { AttemptScope } from "./attempt-scope.js";
 import { GroupRunner } from "./children.js";
@@ -95,7 +96,8 @@ export class Attempt {
    */
   async acknowledge(ack: WireAck, pollEnded: () => Promise<unknown>): Promise<boolean> {
     await this.#output.close();
-    this.#isAcknowledged = await this.#sendAck(ack, pollEnded);
+    const stored = "success" in ack ? ack : await this.#encodeError(ack);
+    this.#isAcknowledged = await this.#sendAck(stored, pollEnded);
     if (this.#isAcknowledged && this.#hasCaughtInterruption) await this.#requests.reportCaughtInterruption();
     return this.#isAcknowledged;
   }
@@ -151,6 +153,15 @@ export class Attempt {
     return !this.#isLeftToExpire;
   }
 
+  async #encodeError(ack: WireAck): Promise<WireAck> {
+    const encode = (error: string) => this.#requests.encoder.encodeError(error, this.#requests.key);
+    if ("retry" in ack) return { retry: await encode(ack.retry) };
+    if ("fail" in ack) return { fail: await encode(ack.fail) };
+    if ("unreadable_payload" in ack) return { unreadable_payload: await encode(ack.unreadable_payload) };
+    if (!("rate_limited" in ack)) return ack;
+    return { rate_limited: { ...ack.rate_limited, message: await encode(ack.rate_limited.message) } };
+  }
+
   #onInterruptionCaught(): void {
     if (this.#hasCaughtInterruption) return;
     this.#hasCaughtInterruption = true;
@@ -193,6 +204,12 @@ export class Attempt {
     const [{ signal }, cleanups] = [this.#controller, this.#cleanups];
     try {
       const { middleware, deadlockDetector } = this.#services;
+      const { encoder, key } = this.#requests;
+      if (encoder.hasCodec) {
+        await encoder.decode(this.#job, "payload", "parent_result");
+        signal.throwIfAborted();
+      }
+
       const guard = new CallGuard(this.#requests, () => this.#onInterruptionCaught());
       const job = this.#context(guard);
       const start = () => handler(decodePayload(this.#job), job);
@@ -200,8 +217,9 @@ export class Attempt {
       const run = () => guard.supervise(() => runWithMiddleware(middleware, job, call)).finally(() => cleanups.close());
       const traced = () => traceRun(this.#job, this.#queue, run, () => this.#requests.isSuspended);
       const result = encodeResult(await deadlockDetector.observe(job, traced));
-      return { success: result && this.#limit(result) };
+      return { success: result && this.#limit(encoder.hasCodec ? await encoder.encodeText(result, key) : result) };
     } catch (error) {
+      if (error instanceof CodecError) return this.#ackOfCodecError(error);
       const failure = findChildFailure(error);
       if (failure) {
         return { fail: truncate(error === failure ? failure.message : `${messageOf(error)}\n${failure.message}`) };
@@ -232,6 +250,12 @@ export class Attempt {
       // The stop signal can also have reached the handler's child processes or closed its connections.
       return this.#services.isStopping() && !signal.aborted ? { release: true } : { retry: truncate(description) };
     }
+  }
+
+  #ackOfCodecError({ message, cause, operation }: CodecError): WireAck {
+    this.#services.logger.error(`Job '${this.#job.id}': ${message}`);
+    if (cause instanceof KeyDeletedError) return { fail: truncate(message) };
+    return operation === "decode" ? { unreadable_payload: truncate(message) } : { retry: truncate(message) };
   }
 
   // Leaves an oversized result just long enough for the cluster to mark it as truncated.
@@ -277,10 +301,7 @@ export class Attempt {
       print: (...values) => this.#output.write(format(...values)),
       predecessorResult: <Result>() => predecessorResultOf(job) as Result,
       onAttemptEnd: (cleanup) => this.#cleanups.add(cleanup),
-      dependencies: async () => {
-        const { dependencies = [] } = await guard.shield(requests.read<WireAwaited>("awaited"));
-        return dependencies.map(awaitedTargetOf);
-      },
+      dependencies: async () => (await guard.shield(requests.readDependencies())).map(awaitedTargetOf),
       step: (name, action) => guard.run(name, () => steps.run(name, action)) as Promise<never>,
       saveCursor: (cursor) => {
         // The guard records a failure, so a save that is not awaited need not end the process.

@@ -26,8 +26,10 @@ export class GroupRunner {
   readonly #lease: LeaseRequests;
   readonly #guard: CallGuard;
   readonly #logger: Logger;
-  readonly #identity: WireGroupIdentity;
-  readonly #jobs: string[];
+  readonly #name: string;
+  readonly #specs: WireChildSpec[];
+  #identity: WireGroupIdentity | undefined;
+  readonly #jobs: string[] = [];
   readonly #outcomes: ChildOutcome[] = [];
   #pageBytes = MAX_ITEM_BYTES_PER_REQUEST;
 
@@ -39,13 +41,13 @@ export class GroupRunner {
     this.#lease = lease;
     this.#guard = guard;
     this.#logger = logger;
-    this.#identity = identityOf(name, specs);
-    this.#jobs = specs.map((spec) => JSON.stringify(spec));
+    this.#name = name;
+    this.#specs = specs;
   }
 
   /** Returns the outcomes if the group has finished. Otherwise it submits the missing children, and suspends. */
   async outcomes(): Promise<ChildOutcome[]> {
-    const { name, count } = this.#identity;
+    const [name, count] = [this.#name, this.#specs.length];
     await this.#submit().catch((error) => {
       if (hasReason(error, "CHILDREN_CHANGED")) this.#guard.waitForAnotherBuild(`${error.reason}: ${error.message}`);
       if (!hasReason(error, ...PERMANENT)) throw error;
@@ -70,14 +72,18 @@ export class GroupRunner {
   }
 
   async #submit(): Promise<void> {
+    const { encoder, jobId, key } = this.#lease;
+    this.#identity = identityOf(this.#name, this.#specs, await encoder.saltOfChildren(jobId, key));
     let response = await this.#send({}, []);
     if (response.payloads_changed) {
       this.#logger.warn(
-        `Job '${this.#lease.jobId}' passes other payloads to its group '${this.#identity.name}' than an earlier ` +
+        `Job '${this.#lease.jobId}' passes other payloads to its group '${this.#name}' than an earlier ` +
           "attempt did. It gets the results of the existing children, by position.",
       );
     }
 
+    if (response.state === "CHILDREN_FINISHED") return;
+    for (const spec of this.#specs) this.#jobs.push(JSON.stringify(await encoder.encodeJob(spec, undefined, key)));
     let [validated, quotaBytes] = [0, 0];
     while (response.state !== "CHILDREN_FINISHED") {
       const start = response.next_index ?? 0;
@@ -119,15 +125,14 @@ export class GroupRunner {
       try {
         return decodeResult({ ...child, id });
       } catch (error) {
-        this.#guard.fail(`Child ${index} of group '${this.#identity.name}' has no usable result. ${messageOf(error)}`);
+        this.#guard.fail(`Child ${index} of group '${this.#name}' has no usable result. ${messageOf(error)}`);
       }
     };
     return { id, index, status, succeeded, error: child.error, result };
   }
 
   #failure(): ChildFailed {
-    const { name, count } = this.#identity;
     const failures = this.#outcomes.filter(({ succeeded }) => !succeeded);
-    return new ChildFailed(name, count, failures.length, failures.slice(0, MAX_LISTED_FAILURES));
+    return new ChildFailed(this.#name, this.#specs.length, failures.length, failures.slice(0, MAX_LISTED_FAILURES));
   }
 }

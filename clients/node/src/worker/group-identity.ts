@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import type { WireChildSpec, WireGroupIdentity } from "../wire.js";
 
-const VERSION = "01";
+const [VERSION, SALTED_VERSION] = ["01", "02"];
 const MAX_COLUMNS = 32;
 const CONSTANT = "ff".repeat(8);
 
@@ -23,25 +23,26 @@ interface Cell {
   value: string;
 }
 
-export function identityOf(name: string, specs: WireChildSpec[]): WireGroupIdentity {
+/** With a secret `salt`, the hashes do not let anyone test a guess of a payload. */
+export function identityOf(name: string, specs: WireChildSpec[], salt?: Buffer): WireGroupIdentity {
   const children = specs.map(
     ({ type, payload = "", payload_base64: base64 }): Child => [
       type,
       base64 ? Buffer.from(base64, "base64") : Buffer.from(payload),
     ],
   );
-  const hash = createHash("sha256");
+  const hash = createHash("sha256").update(salt ?? "");
   const length = Buffer.alloc(4);
   for (const part of children.flatMap(([type, payload]) => [Buffer.from(type), payload])) {
     length.writeUInt32BE(part.length);
     hash.update(length).update(part);
   }
 
-  const fingerprint = fingerprintOf(children).toString("base64");
+  const fingerprint = fingerprintOf(children, salt).toString("base64");
   return { name, count: specs.length, hash_base64: hash.digest("base64"), fingerprint_base64: fingerprint };
 }
 
-export function fingerprintOf(children: readonly Child[]): Buffer {
+export function fingerprintOf(children: readonly Child[], salt?: Buffer): Buffer {
   const types = new Map<string, { count: number; columns: Map<string, Cell[]> }>();
   for (const [child, [type, payload]] of children.entries()) {
     const ofType = types.get(type) ?? { count: 0, columns: new Map<string, Cell[]>() };
@@ -56,21 +57,22 @@ export function fingerprintOf(children: readonly Child[]): Buffer {
 
   const typeCells = children.map(([type], child) => ({ child, indexes: "", value: type }));
   const hashes = [...types].flatMap(([type, { count, columns }]) =>
-    [...columns].map(([path, cells]) => columnOf(type + path, cells, count)),
+    [...columns].map(([path, cells]) => columnOf(type + path, cells, count, salt)),
   );
-  hashes.push(columnOf("", typeCells, children.length));
-  return Buffer.from(VERSION + [...new Set(hashes)].sort().slice(0, MAX_COLUMNS).join(""), "hex");
+  hashes.push(columnOf("", typeCells, children.length, salt));
+  const version = salt ? SALTED_VERSION : VERSION;
+  return Buffer.from(version + [...new Set(hashes)].sort().slice(0, MAX_COLUMNS).join(""), "hex");
 }
 
-function columnOf(path: string, cells: Cell[], childCount: number): string {
+function columnOf(path: string, cells: Cell[], childCount: number, salt: Buffer | undefined): string {
   const varies = new Set(cells.map(({ indexes, value }) => `${indexes}=${value}`)).size * childCount > cells.length;
-  return (varies ? hashOf(cells) : CONSTANT) + createHash("sha256").update(path).digest("hex").slice(0, 8);
+  return (varies ? hashOf(cells, salt) : CONSTANT) + createHash("sha256").update(path).digest("hex").slice(0, 8);
 }
 
-function hashOf(column: Cell[]): string {
+function hashOf(column: Cell[], salt: Buffer | undefined): string {
   // A constant in the items of arrays varies only in its positions.
   const isConstant = column.every(({ indexes, value }) => indexes !== "" && value === column[0]?.value);
-  const hash = createHash("sha256");
+  const hash = createHash("sha256").update(salt ?? "");
   for (const { child, indexes, value } of column) hash.update(`${child}${indexes}=${isConstant ? "" : value}\0`);
   return hash.digest("hex").slice(0, 16);
 }

@@ -1,5 +1,6 @@
 // The rules that steps and groups of children share. See docs/reference/state-machine.md#steps.
 import { inspect } from "node:util";
+import { CodecError } from "../codec.js";
 import { Fail, type JobAbortedError, Suspended, UnreadableState } from "../errors.js";
 import type { LeaseRequests } from "./lease-requests.js";
 
@@ -80,7 +81,7 @@ export class CallGuard {
   shield<T>(call: Promise<T>): Promise<T> {
     const interrupt = this.#interrupt;
     return call.catch((error) => {
-      if (this.#lease.signal.aborted) this.#ending ??= { error };
+      if (this.#lease.signal.aborted || error instanceof CodecError) this.#ending ??= { error };
       if (!this.#isInterrupted) throw error;
       this.#lease.abortHandler();
       interrupt(this.#ending?.error);

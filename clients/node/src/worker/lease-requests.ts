@@ -1,8 +1,9 @@
 import { Deadline } from "../deadline.js";
+import type { Encoder } from "../encoder.js";
 import { hasReason, JobAbortedError, SchedError, type StopReason, Suspended } from "../errors.js";
 import type { BodySource } from "../splitting.js";
 import type { Transport } from "../transport.js";
-import type { WireChildrenResponse, WireLease, WireSaveResponse } from "../wire.js";
+import type { WireAwaited, WireChildrenResponse, WireLease, WireSaveResponse, WireStep, WireTarget } from "../wire.js";
 import { LOST } from "./lease.js";
 
 // The transport also retries an exceeded quota. This limits how long the handler waits for that error.
@@ -21,6 +22,8 @@ export interface RequestingAttempt {
 /** Sends a handler's requests for its lease. Those that can suspend the job are sent one at a time, in order. */
 export class LeaseRequests {
   readonly jobId: string;
+  /** The job's fairness key, or empty. */
+  readonly key: string;
   readonly #transport: Transport;
   readonly #path: string;
   readonly #attempt: RequestingAttempt;
@@ -31,10 +34,15 @@ export class LeaseRequests {
 
   constructor(transport: Transport, job: WireLease, attempt: RequestingAttempt) {
     this.jobId = job.id;
+    this.key = job.key ?? "";
     this.#transport = transport;
     this.#path = `/v1/leases/${job.lease}`;
     this.#saveNumber = Number(job.save_number ?? 0);
     this.#attempt = attempt;
+  }
+
+  get encoder(): Encoder {
+    return this.#transport.encoder;
   }
 
   get signal(): AbortSignal {
@@ -61,16 +69,21 @@ export class LeaseRequests {
   }
 
   /** Throws `Suspended` if the job has to wait, as the request asks or for capacity. */
-  async saveStep(request: object): Promise<WireSaveResponse> {
-    const body = { ...request, number: ++this.#saveNumber };
+  async saveStep({ step, ...request }: { step?: WireStep }): Promise<WireSaveResponse> {
+    const number = ++this.#saveNumber;
+    const body = async () => {
+      const value = step?.value && (await this.encoder.encodeText(step.value, this.key, `${this.jobId}/${step.name}`));
+      return { ...request, step: step && { ...step, value }, number };
+    };
     const response = await this.#change<WireSaveResponse>("steps", body, ({ suspended }) => suspended);
     if (response.cancelling) this.#attempt.abort("CANCELLED");
-    return response;
+    return this.encoder.decode(response, "value");
   }
 
   /** Throws `Suspended` if the job has to wait for its children or for capacity. */
   runChildren(body: BodySource): Promise<WireChildrenResponse> {
-    return this.#change<WireChildrenResponse>("children", body, ({ state }) => state === "CHILDREN_SUSPENDED");
+    const endsLease = ({ state }: WireChildrenResponse) => state === "CHILDREN_SUSPENDED";
+    return this.#change("children", async () => body, endsLease);
   }
 
   /** Records in the job's history that its handler has caught an interruption. Tries once, and never throws. */
@@ -79,12 +92,20 @@ export class LeaseRequests {
     await this.#transport.request("POST", `${this.#path}/caught-interruption`, options).catch(() => {});
   }
 
-  read<T>(resource: string): Promise<T> {
-    return this.#request("GET", resource);
+  /** Reads steps or outcomes. Throws `CodecError` if a value or a result cannot be decoded. */
+  async read<T extends object>(resource: string): Promise<T> {
+    return this.encoder.decode(await this.#request<T>("GET", resource), "value", "result");
   }
 
-  #change<T>(resource: string, body: object, endsLease: (response: T) => boolean | undefined): Promise<T> {
+  /** The handler cannot resume at this call, so a result that cannot be decoded throws only when it is used. */
+  async readDependencies(): Promise<WireTarget[]> {
+    const { dependencies = [] } = await this.#request<WireAwaited>("GET", "awaited");
+    return this.encoder.tryDecode(dependencies, "result");
+  }
+
+  #change<T>(resource: string, toBody: () => Promise<object>, endsLease: (response: T) => unknown): Promise<T> {
     const sent = this.#lastChange.then(async () => {
+      const body = await toBody();
       await this.#attempt.flushOutput();
       this.#isSuspending = true;
       try {

@@ -92,7 +92,7 @@ export class Poller {
       wait: `${WAIT_MS}ms`,
       session_ttl: `${settings.sessionTtlMs}ms`,
       held_leases: [...this.#running.keys(), ...this.#expiringLeases],
-      capabilities: ["saved_state", "steps"],
+      capabilities: ["saved_state", "steps", ...(transport.encoder.hasCodec ? ["codec"] : [])],
     };
     const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
     const deadline = Deadline.forRetries(RETRY_MS);

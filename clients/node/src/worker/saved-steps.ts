@@ -1,3 +1,4 @@
+import { CodecError } from "../codec.js";
 import { hasReason, Suspended } from "../errors.js";
 import type { WireLease, WireSaveResponse, WireStep, WireStepPage, WireSuspension } from "../wire.js";
 import type { CallGuard } from "./guard.js";
@@ -75,7 +76,10 @@ export class SavedSteps {
       return response;
     } catch (error) {
       // A step can handle a rejected wait, for example for a job that does not exist.
-      const isFinal = error instanceof Suspended || hasReason(error, "STEPS_TOO_LARGE", ...UNSUPPORTED);
+      const isFinal =
+        error instanceof Suspended ||
+        error instanceof CodecError ||
+        hasReason(error, "STEPS_TOO_LARGE", ...UNSUPPORTED);
       if (request.wait && !isFinal) throw error;
       const isLastSuspension = hasReason(error, "LIMIT_REACHED") && error.metadata.limit === "suspensions";
       if (isLastSuspension || hasReason(error, ...PERMANENT)) {

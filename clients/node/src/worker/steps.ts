@@ -181,7 +181,9 @@ export class StepRunner {
     }
 
     const bytes = Buffer.byteLength(json ?? "");
-    if (bytes <= MAX_VALUE_BYTES) return json;
+
+    // A codec changes the size, so only the cluster can check it then.
+    if (bytes <= MAX_VALUE_BYTES || this.#lease.encoder.hasCodec) return json;
     this.#guard.fail(`${subject} has ${bytes} bytes, and the limit is ${MAX_VALUE_BYTES}. ${fix}`);
   }
 

@@ -59,6 +59,7 @@ from ._options import (
     ScheduleOptions,
 )
 from ._outbox import AsyncOutbox, Outbox
+from ._payload_codec import AesGcmCodec, CodecError, KeyDeletedError, PayloadCodec
 from ._schedule_info import (
     OccurrenceRecord,
     ScheduleInfo,
@@ -74,6 +75,7 @@ from ._worker.settings import WorkerOptions
 from ._worker.worker import Worker
 
 __all__ = [
+    "AesGcmCodec",
     "After",
     "AsyncBatch",
     "AsyncCalendars",
@@ -99,6 +101,7 @@ __all__ = [
     "ChildOrigin",
     "ChildOutcome",
     "ClientOptions",
+    "CodecError",
     "DefinitionOptions",
     "DueOptions",
     "Duration",
@@ -112,6 +115,7 @@ __all__ = [
     "JobInfo",
     "JobOptions",
     "JobState",
+    "KeyDeletedError",
     "KeyLimits",
     "KeySettings",
     "Keys",
@@ -120,6 +124,7 @@ __all__ = [
     "Pause",
     "PauseOptions",
     "PauseSource",
+    "PayloadCodec",
     "PreparedJob",
     "Progress",
     "QueueOptions",

@@ -13,6 +13,7 @@ from ._codec import UNTYPED, FunctionCodec
 from ._core import Core, Handler, SubmitMiddleware, with_unique_key
 from ._definitions import AsyncJobDefinition, JobDefinition
 from ._durations import Duration, to_seconds
+from ._encoder import Encoder
 from ._handles import AsyncJobHandle, JobHandle
 from ._hints import missing_attribute
 from ._keys import AsyncKeys, Keys
@@ -86,7 +87,7 @@ class _Client:
         if endpoints is not None and not urls:
             raise ValueError(f"'endpoints' is {endpoints!r}, but needs at least one URL. For the default, omit it.")
         transport = Transport(urls, given.get("token"), given.get("namespace"), timeout, given.get("ca_file"))
-        self._core = Core(transport, given.get("name"))
+        self._core = Core(transport, given.get("name"), Encoder(given.get("codec"), given.get("encode_errors", False)))
 
     if not TYPE_CHECKING:  # A type checker would accept every name.
 
@@ -190,7 +191,7 @@ class _Client:
         body: Json = {"name": name}
         for field, job in check_options(options, BatchOptions).items():
             body[field] = self._core.spec_of(job)
-        await self._core.transport.call("POST", "/v1/batches", body)
+        await self._core.transport.call("POST", "/v1/batches", await self._core.encoder.encode_job(body, name))
 
 
 class Sched(_Client, ScheduleMethods):

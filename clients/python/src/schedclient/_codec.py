@@ -113,6 +113,8 @@ def check_readable_as_json(job_type: str, content_type: str) -> None:
 
 
 def read_payload(job: Mapping[str, Any]) -> Any:
+    if "codec_error" in job:
+        raise ValueError(job["codec_error"])
     payload = read_bytes_field(job, "payload")
     content_type = job.get("content_type", "").partition(";")[0]
     if content_type == BYTES_TYPE and not isinstance(payload, bytes):
@@ -133,6 +135,8 @@ def read_result(job: Mapping[str, Any]) -> Any:
             f"Job '{job['id']}' succeeded, but this API token may not read its result. "
             "Use the token that submitted the job, or a token with the operate role."
         )
+    if "codec_error" in job:
+        raise ResultError(f"Job '{job['id']}' succeeded. {job['codec_error']}")
     if job.get("result_truncated"):
         raise ResultError(
             f"Job '{job['id']}' succeeded, but its result was truncated. A result can have 256 KiB, so store larger "

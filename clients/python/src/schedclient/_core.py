@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import json
 import os
 import secrets
 import time
@@ -21,12 +22,13 @@ from ._codec import (
 )
 from ._contract import MAX_CONTINUATIONS
 from ._durations import Duration, to_seconds
+from ._encoder import Encoder
 from ._errors import SchedError, SubmitManyError
 from ._models import BatchInfo, JobInfo, Json
 from ._names import job_type_of
 from ._options import CONTINUATIONS, IMPLICIT_QUEUE, PreparedJob, fields_of, merge_options
 from ._scalars import check_text, show
-from ._submitter import Outcome, Submitter, links_of
+from ._submitter import Links, Outcome, Submitter, links_of
 from ._transport import Transport, back_off, segment
 from ._unapplied import UnappliedDeclarations
 
@@ -40,6 +42,8 @@ SubmitMiddleware = Callable[[PreparedJob[Any]], PreparedJob[Any]]
 
 LONG_POLL_SECONDS = 30
 
+_NO_CODEC = Encoder()
+
 
 @dataclass(frozen=True)
 class Handler:
@@ -50,7 +54,7 @@ class Handler:
 
 
 class Core:
-    def __init__(self, transport: Transport, name: str | None) -> None:
+    def __init__(self, transport: Transport, name: str | None, encoder: Encoder = _NO_CODEC) -> None:
         self.transport = transport
         transport._core = self
         self.name = name
@@ -63,6 +67,12 @@ class Core:
         self.has_started_worker = False
         self.unapplied = UnappliedDeclarations()
         self._submitter: Submitter | None = None
+        self._encoder = encoder
+
+    @property
+    def encoder(self) -> Encoder:
+        """The test mode records jobs as they are."""
+        return _NO_CODEC if Transport.stand_in else self._encoder
 
     @property
     def submitter(self) -> Submitter:
@@ -106,17 +116,24 @@ class Core:
     def submit(self, job: PreparedJob[Any], new_handle: HandleFactory[H]) -> H:
         job = self._apply_middleware(job)
         with _tracing.submit_span(job.type, job._options.get("queue", "default")):
-            return new_handle(self, _accepted(self.submitter.submit(self._encode(job))), job._result)
+            return new_handle(self, self._send(self._encode(job)), job._result)
 
     async def submit_async(self, job: PreparedJob[Any], new_handle: HandleFactory[H]) -> H:
         job = self._apply_middleware(job)
         with _tracing.submit_span(job.type, job._options.get("queue", "default")):
-            return new_handle(self, _accepted(await self.submitter.submit_async(self._encode(job))), job._result)
+            data = self._encode(job)
+            data = await _io.run(self.apply_codec(data)) if self.encoder.has_codec else data
+            return new_handle(self, _accepted(await self.submitter.submit_async(data)), job._result)
 
     def defer_submission(self, job: PreparedJob[Any]) -> Callable[[], object]:
         """Applies the middleware and encodes the job now. The returned function submits it."""
         encoded = self.serialize(job)
-        return lambda: _accepted(self.submitter.submit(encoded))
+        return lambda: self._send(encoded)
+
+    async def apply_codec(self, job: bytes) -> bytes:
+        """Encodes the payloads in the JSON of a submission."""
+        spec = json.loads(job)
+        return encode_request(await self.encoder.encode_job(spec, spec["id"]))
 
     def serialize(self, job: PreparedJob[Any]) -> bytes:
         """Applies the middleware, and returns the JSON that a submission would send. The outbox stores it."""
@@ -149,6 +166,7 @@ class Core:
             raise ValueError(f"The schedule '{name}' runs jobs of type '{job['type']}', not '{payload.type}'.")
         body = {key: value for key, value in fields.items() if key != "content_type"}
         body["operation_id"] = secrets.token_hex(8) if operation_id is None else operation_id
+        body = await self.encoder.encode_job(body, body["operation_id"], job.get("key", ""))
         run = await self.transport.call("POST", f"{path}:trigger", body, timeout=deadline - time.monotonic())
         if operation_id is None:
             # Only this call's own retry can have used the ID.
@@ -156,9 +174,13 @@ class Core:
         handler = self.definitions.get(job["type"])
         return new_handle(self, run, handler.codec.result if handler else UNTYPED)
 
+    async def read(self, path: str, *fields: str, wait: float = 0) -> Json:
+        """Gets a resource, and decodes its errors and these bytes fields as far as possible."""
+        return await self.encoder.decode(await self.transport.call("GET", path, wait=wait), *fields, must_decode=False)
+
     async def find_by_unique_key(self, unique_key: str) -> JobInfo | None:
         try:
-            return JobInfo.from_json(await self.transport.call("GET", f"/v1/unique-keys/{segment(unique_key)}"))
+            return JobInfo.from_json(await self.read(f"/v1/unique-keys/{segment(unique_key)}"))
         except SchedError as error:
             if error.reason == "JOB_NOT_FOUND":
                 return None
@@ -179,7 +201,7 @@ class Core:
             async with asyncio.timeout(seconds):
                 while True:
                     try:
-                        info = parse(await self.transport.call("GET", poll, wait=LONG_POLL_SECONDS))
+                        info = parse(await self.read(poll, "result", wait=LONG_POLL_SECONDS))
                         if info.finished:
                             return info
                         failure = None
@@ -200,7 +222,7 @@ class Core:
                 async with contextlib.aclosing(self.transport.events(f"{path}:watch")) as events:
                     async for event in events:
                         failures = 0
-                        yield (info := parse(event))
+                        yield (info := parse(await self.encoder.decode(event)))
                         if info.finished:
                             return
             except SchedError as error:
@@ -220,7 +242,15 @@ class Core:
     def _submit_all(self, jobs: Sequence[PreparedJob[Any]]) -> Coroutine[Any, Any, list[Outcome]]:
         """Encodes the jobs on the caller's thread, which has the trace context."""
         encoded = [self._encode(job) for job in jobs]
-        return self.submitter.submit_many(encoded, [links_of(job._options) for job in jobs])
+        return self._send_all(encoded, [links_of(job._options) for job in jobs])
+
+    async def _send_all(self, jobs: Sequence[bytes], links: Sequence[Links]) -> list[Outcome]:
+        if self.encoder.has_codec:
+            jobs = [await self.apply_codec(job) for job in jobs]
+        return await self.submitter.submit_many(jobs, links)
+
+    def _send(self, job: bytes) -> Json:
+        return _accepted(self.submitter.submit(_io.block_on(self.apply_codec(job)) if self.encoder.has_codec else job))
 
     def _encode(self, job: PreparedJob[Any]) -> bytes:
         spec = self.spec_of(job)

@@ -67,7 +67,7 @@ class _Handle(Generic[R_co]):
         return cast(R_co, typed_result(job.raw, self._codec))
 
     async def _get(self) -> JobInfo:
-        return self._parse(await self._core.transport.call("GET", self._path))
+        return self._parse(await self._core.read(self._path))
 
     async def _wait(self, timeout: Duration | None) -> JobInfo:
         return await self._core.wait(self._path, self._parse, timeout)
@@ -76,7 +76,13 @@ class _Handle(Generic[R_co]):
         return self._core.watch(self._path, self._parse)
 
     def _signal(self, name: str, value: object) -> Coroutine[Any, Any, Json]:
-        return self._core.transport.call("POST", f"{self._path}:signal", self._signal_request(name, value))
+        return self._send_signal(self._signal_request(name, value))
+
+    async def _send_signal(self, request: Json) -> Json:
+        if self._core.encoder.has_codec:
+            job = await self._core.transport.call("GET", self._path)
+            request = await self._core.encoder.encode_signal(request, self.id, job.get("key", ""))
+        return await self._core.transport.call("POST", f"{self._path}:signal", request)
 
     def _signal_request(self, name: str, value: object) -> Json:
         """Returns the request without the job's ID. The outbox stores it too."""

@@ -27,6 +27,7 @@ from ._codec import ValueCodec, encode_request
 from ._durations import Duration, check_duration
 from ._hints import suggest_option, suggest_spelling
 from ._models import Json
+from ._payload_codec import PayloadCodec
 from ._scalars import check_choice, check_flag, check_integer, check_text, show
 
 R_co = TypeVar("R_co", covariant=True)
@@ -88,6 +89,10 @@ class ClientOptions(TypedDict, total=False):
     timeout: Duration | None
     """The longest duration of a call, with its retries. ``submit_many`` has this long for each request of up to 1,000
     jobs. It does not limit ``wait``, ``result`` or ``watch``. Default: 30 s."""
+    codec: PayloadCodec | None
+    """Encodes payloads, results, step values, cursors and signals, such as an ``AesGcmCodec``. Default: none."""
+    encode_errors: bool | None
+    """Whether the codec also encodes the errors of this client's handlers. Default: false."""
 
 
 class After(TypedDict, total=False):

@@ -43,7 +43,7 @@ class ScheduleMethods:
         The job supplies the payload, the fairness key, the queue and the retries:
         ``sched.put_schedule("digest-17", digest.using(key="17").prepare(17), cron="0 8 * * *")``.
         """
-        _io.block_on(self._core.transport.call("POST", "/v1/schedules", put_request(self._core, name, job, options)))
+        _io.block_on(_put(self._core, put_request(self._core, name, job, options)))
 
     def get_schedule(self, name: str) -> ScheduleInfo:
         """Returns a schedule, with its next and past runs."""
@@ -106,7 +106,7 @@ class AsyncScheduleMethods:
 
         The job supplies the payload, the fairness key, the queue and the retries.
         """
-        await _io.run(self._core.transport.call("POST", "/v1/schedules", put_request(self._core, name, job, options)))
+        await _io.run(_put(self._core, put_request(self._core, name, job, options)))
 
     async def get_schedule(self, name: str) -> ScheduleInfo:
         """Returns a schedule, with its next and past runs."""
@@ -193,8 +193,13 @@ def put_request(core: Core, name: str, template: JobTemplate, options: Mapping[s
     return {"schedules": [spec | {"resume": True} if spec.get("paused") is False else spec]}
 
 
+async def _put(core: Core, request: Json) -> None:
+    schedules = await core.encoder.encode_schedules(request["schedules"])
+    await core.transport.call("POST", "/v1/schedules", request | {"schedules": schedules})
+
+
 async def _get(core: Core, name: str) -> ScheduleInfo:
-    return ScheduleInfo._parse(await core.transport.call("GET", _path_of(name)))
+    return ScheduleInfo._parse(await core.read(_path_of(name), "payload"))
 
 
 def _query_of(filter: Mapping[str, Any]) -> Json:
@@ -207,7 +212,7 @@ def _query_of(filter: Mapping[str, Any]) -> Json:
 
 async def _list_pages(core: Core, query: Json) -> AsyncGenerator[list[ScheduleInfo], None]:
     while True:
-        page = await core.transport.call("GET", f"/v1/schedules?{urlencode(query)}")
+        page = await core.read(f"/v1/schedules?{urlencode(query)}", "payload")
         yield [ScheduleInfo._parse(each) for each in page.get("schedules", ())]
         if not page.get("next_page_token"):
             return

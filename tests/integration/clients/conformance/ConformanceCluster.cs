@@ -5,13 +5,29 @@ using Xunit;
 namespace Sched.Tests.Integration.Conformance;
 
 /// <summary>Three nodes and one driver per client, which all conformance scenarios share.</summary>
-/// <remarks>With <c>SCHED_TEST_PROXY=nginx</c>, the clients can reach the nodes only through nginx.</remarks>
+/// <remarks>
+/// With <c>SCHED_TEST_PROXY=nginx</c>, the clients can reach the nodes only through nginx. With
+/// <c>SCHED_TEST_CODEC=aes-gcm</c>, they encrypt.
+/// </remarks>
 public sealed class ConformanceCluster : IAsyncLifetime
 {
+    private static readonly string CodecKey = Convert.ToBase64String(new byte[32]);
+
     private readonly Dictionary<string, Driver> _drivers = [];
     private Nginx? _nginx;
 
     internal ScheddCluster Cluster { get; } = new(3) { ServesHttp = true };
+
+    internal bool HasCodec { get; init; } = Environment.GetEnvironmentVariable("SCHED_TEST_CODEC") == "aes-gcm";
+
+    internal bool EncodesErrors { get; init; }
+
+    internal IPayloadCodec? Codec =>
+        HasCodec ? new AesGcmCodec(new Dictionary<string, string?> { ["a"] = CodecKey }, "a", CodecKey) : null;
+
+    /// <summary>The start of a command that gives a driver the codec.</summary>
+    internal string[] CodecCommand =>
+        HasCodec ? ["env", $"CODEC_KEY={CodecKey}", .. EncodesErrors ? ["CODEC_ERRORS=1"] : (string[])[]] : [];
 
     /// <summary>Reads the cluster's state, independently of the drivers.</summary>
     internal SchedClient Observer { get; private set; } = null!;
@@ -32,7 +48,7 @@ public sealed class ConformanceCluster : IAsyncLifetime
             node.Start([.. Settings, "--bootstrap"]);
         }
 
-        Observer = ClientOf(Cluster);
+        Observer = ClientOf(Cluster, Codec);
         await CreateNamespaceAsync(Observer);
     }
 
@@ -50,8 +66,9 @@ public sealed class ConformanceCluster : IAsyncLifetime
     }
 
     /// <summary>Returns a client whose timeout covers the cluster's startup.</summary>
-    internal static SchedClient ClientOf(ScheddCluster cluster) => new(new SchedClientOptions
+    internal static SchedClient ClientOf(ScheddCluster cluster, IPayloadCodec? codec = null) => new(new SchedClientOptions
     {
+        Codec = codec,
         Endpoints = [.. cluster.Nodes.Select(static node => $"http://{node.Address}")],
         Namespace = Driver.Namespace,
         Timeout = TimeSpan.FromSeconds(90),

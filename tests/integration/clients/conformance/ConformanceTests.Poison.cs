@@ -73,6 +73,7 @@ public sealed partial class ConformanceTests
             Endpoints = [.. cluster.Cluster.Nodes.Select(static node => $"http://{node.Address}")],
             Namespace = Driver.Namespace,
             Queues = [_tag],
+            Codec = cluster.Codec,
         };
         var echo = new JobWorker(options).On("echo", static (job, _) => new(JobResult.Success(job.Payload.Span)));
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Stop);

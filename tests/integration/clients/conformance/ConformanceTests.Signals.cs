@@ -31,10 +31,13 @@ public sealed partial class ConformanceTests
     public async Task Large_values_and_early_signals_arrive_whole_from_another_language(string client)
     {
         var (driver, sender) = (cluster.DriverOf(client), NextDriver(client, 1));
-        var (text, name) = (new string('t', 200_000), new string('n', 60_000));
+
+        // The limit applies to the encoded value, which is a third larger.
+        var scale = cluster.HasCodec ? 750 : 1_000;
+        var (text, name) = (new string('t', 200 * scale), new string('n', 60 * scale));
         var id = await sender.SubmitAsync(Job("review", new { text }) with { Queue = client, Delay = OneHour });
         await sender.CallAsync("signal", new { id, name = "approval", text = name });
-        await driver.CallAsync("signal", new { id, name = "veto", text = new string('v', 260_000) });
+        await driver.CallAsync("signal", new { id, name = "veto", text = new string('v', 260 * scale) });
 
         await sender.CallAsync("reschedule", new { id, delay = "0s" });
 

@@ -70,7 +70,7 @@ internal sealed class Driver : IDisposable
     {
         var cluster = shared.Cluster;
         var directory = Directory.CreateDirectory(cluster.PathOf($"{client}-{Guid.NewGuid()}")).FullName;
-        string[] command = [.. Install(client, directory), .. arguments];
+        string[] command = [.. shared.CodecCommand, .. Install(client, directory), .. arguments];
         var endpoints = cluster.Nodes.Select(node => $"http://{shared.AddressOf(node, client)}");
         Client = client;
         Process = RunningProgram.WithInput(command[0], command[1..], string.Join(',', endpoints), directory);

@@ -72,6 +72,21 @@ public sealed class EscapingTests(DashboardNode node) : IClassFixture<DashboardN
         Assert.True(one.Length < 50_000, "A large payload is shown in part.");
     }
 
+    [Fact]
+    public async Task An_encoded_payload_is_shown_as_the_name_of_its_codec()
+    {
+        var payload = "sched-encoded:vault:::Y2lwaGVy"u8.ToArray();
+        var job = new JobRequest { Type = "t", Queue = "encoded", Payload = payload };
+        await node.Client.SubmitAsync(job with { Id = "encoded" }, Stop);
+        await node.Client.Schedules.PutAsync(
+            new ScheduleRequest { Name = "encoded", Times = new() { Every = ["1h"] }, Job = job }, Stop);
+
+        string[] pages = [await node.ReadAsync("/jobs/encoded"), await node.ReadAsync("/schedules/encoded")];
+
+        Assert.All(pages, static html => Assert.Contains("(encoded with vault)", html, StringComparison.Ordinal));
+        Assert.All(pages, static html => Assert.DoesNotContain("Y2lwaGVy", html, StringComparison.Ordinal));
+    }
+
     /// <summary>
     /// Follows the links on a list page and asserts that one of them leads to a page that shows the given name.
     /// </summary>

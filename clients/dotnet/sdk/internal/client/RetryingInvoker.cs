@@ -10,13 +10,17 @@ internal sealed class RetryingInvoker(ClientCore core) : CallInvoker
 
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => new(
-            core.Executor.RunAsync(async () => await core.Caller.CallAsync(
-                (invoker, own) => invoker.AsyncUnaryCall(method, host, own, request),
-                CallDeadline.At(core.Caller.NewDeadline()) with
-                {
-                    ExtraTime = request is V1.ApplyScheduleSetRequest ? ScheduleSetExtraTime : TimeSpan.Zero,
-                },
-                options.CancellationToken)),
+            core.Executor.RunAsync(async () =>
+            {
+                var encoded = await core.Caller.Encoder.EncodeAsync(request, options.CancellationToken);
+                return await core.Caller.CallAsync(
+                    (invoker, own) => invoker.AsyncUnaryCall(method, host, own, encoded),
+                    CallDeadline.At(core.Caller.NewDeadline()) with
+                    {
+                        ExtraTime = request is V1.ApplyScheduleSetRequest ? ScheduleSetExtraTime : TimeSpan.Zero,
+                    },
+                    options.CancellationToken);
+            }),
             Task.FromResult(new Metadata()),
             static () => Status.DefaultSuccess,
             static () => [],

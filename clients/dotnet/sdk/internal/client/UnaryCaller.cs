@@ -31,6 +31,13 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
     // The timestamp of the last declaration that left no queue missing.
     private long? _declaredAt;
 
+    public PayloadEncoder Encoder { get; } = new(options.Codec);
+
+    /// <summary>Applies the client's codec, if it has one, to a response.</summary>
+    public ValueTask<T> DecodeAsync<T>(T response, CancellationToken cancellationToken) => Encoder.HasCodec
+        ? new ResponseDecoder(Encoder, mustDecode: false, cancellationToken).DecodeAsync(response)
+        : new(response);
+
     /// <summary>Returns the deadline for a request that starts now, as a time provider timestamp.</summary>
     public long NewDeadline() =>
         _time.GetTimestamp() + (long)(options.Timeout.TotalSeconds * _time.TimestampFrequency);
@@ -111,7 +118,8 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             {
                 // An earlier error must not hide that a request which is not safe to repeat may have been applied.
                 var before = rpc.IsSafeToRepeat ? failure : null;
-                return await AttemptAsync(endpoint, headers, Start, timeout, before, cancellationToken);
+                var response = await AttemptAsync(endpoint, headers, Start, timeout, before, cancellationToken);
+                return response is V1.SubmitJobsResponse ? response : await DecodeAsync(response, cancellationToken);
             }
             catch (SchedException error) when (error.IsTransient)
             {

@@ -48,7 +48,7 @@ internal sealed class WaitCaller(
             var endpoint = connections.Current;
             try
             {
-                return await attempt(endpoint);
+                return await caller.DecodeAsync(await attempt(endpoint), cancellationToken);
             }
             catch (SchedException error) when (error.IsTransient)
             {

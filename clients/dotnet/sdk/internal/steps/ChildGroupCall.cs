@@ -13,8 +13,8 @@ internal sealed partial class ChildGroupCall
     private static readonly int MaxPageJobs = FieldRanges.RunChildrenRequest.JobsLength.Max;
 
     private readonly JobRequest[] _children;
-    private readonly ByteString _hash;
-    private readonly ByteString _fingerprint;
+    private ByteString _hash = ByteString.Empty;
+    private ByteString _fingerprint = ByteString.Empty;
     private int _pageBytes = RequestChunker.MaxBytes;
 
     public ChildGroupCall(JobContext job, string name, IEnumerable<JobRequest> children)
@@ -25,8 +25,6 @@ internal sealed partial class ChildGroupCall
             throw job.Fail(
                 $"Group '{name}' has more than {MaxChildren} children. Give each child more work, or use a batch.");
         }
-
-        (_hash, _fingerprint) = (GroupIdentity.ComputeHash(_children), GroupIdentity.ComputeFingerprint(_children));
     }
 
     public JobContext Job { get; }
@@ -66,10 +64,18 @@ internal sealed partial class ChildGroupCall
     private async Task SubmitAsync(CancellationToken cancellationToken)
     {
         long? quotaBytes = null;
+        var salt = await Job.WithCodecAsync(() => Job.Encoder.GetSaltOfChildrenAsync(Job.Id, Job.Key, default));
+        _hash = GroupIdentity.ComputeHash(_children, salt);
+        _fingerprint = GroupIdentity.ComputeFingerprint(_children, salt);
         var response = await Job.SendChildrenAsync(NewRequest(), cancellationToken);
         if (response.PayloadsChanged)
         {
             Log.PayloadsChanged(Job.Logger, Job.Id, Name);
+        }
+
+        if (Job.Encoder.HasCodec && response.State != V1.ChildrenState.ChildrenFinished)
+        {
+            await EncodeChildrenAsync();
         }
 
         while (response.State != V1.ChildrenState.ChildrenFinished)
@@ -84,6 +90,16 @@ internal sealed partial class ChildGroupCall
 
             page.QuotaBytes = quotaBytes ?? 0;
             response = await TrySendAsync(page, cancellationToken) ?? response;
+        }
+    }
+
+    private async Task EncodeChildrenAsync()
+    {
+        for (var i = 0; i < Count; i++)
+        {
+            var child = _children[i].ToMessage(_children[i].Id);
+            var encoded = await Job.WithCodecAsync(() => Job.Encoder.EncodeAsync(child, Job.Key, scope: "", default));
+            _children[i] = JobRequest.Of(encoded!);
         }
     }
 
@@ -136,7 +152,7 @@ internal sealed partial class ChildGroupCall
                 ErrorCode.Internal, "", $"Group '{Name}' has {Count} children, but only {Outcomes.Count} outcomes.");
         }
 
-        foreach (var target in Messages.ToAwaited(response.Outcomes))
+        foreach (var target in Messages.ToAwaited((await Job.DecodeAsync(response, cancellationToken)).Outcomes))
         {
             Outcomes.Add(new ChildOutcome(this, Outcomes.Count, target));
         }

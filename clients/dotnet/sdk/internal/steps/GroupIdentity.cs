@@ -9,11 +9,13 @@ namespace Sched.Sdk.Internal;
 
 /// <summary>
 /// Computes what the cluster compares a group's children by. All clients compute the same bytes, so that a parent can
-/// resume in another language. See docs/reference/state-machine.md#comparing-children.
+/// resume in another language. See docs/reference/state-machine.md#comparing-children. With a secret salt, the hashes do
+/// not let anyone test a guess of a payload.
 /// </summary>
 internal static class GroupIdentity
 {
     private const byte Version = 1;
+    private const byte SaltedVersion = 2;
     private const int MaxColumns = 32;
     private const int ColumnBytes = sizeof(ulong) + sizeof(uint);
     private const ulong Constant = ulong.MaxValue;
@@ -21,9 +23,10 @@ internal static class GroupIdentity
 
     private static readonly JsonDocumentOptions JsonOptions = new() { MaxDepth = 512 };
 
-    public static ByteString ComputeHash(IEnumerable<JobRequest> children)
+    public static ByteString ComputeHash(IEnumerable<JobRequest> children, byte[]? salt = null)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(salt ?? []);
         foreach (var child in children)
         {
             Append(Encoding.UTF8.GetBytes(child.Type));
@@ -41,7 +44,7 @@ internal static class GroupIdentity
         }
     }
 
-    public static ByteString ComputeFingerprint(IReadOnlyList<JobRequest> children)
+    public static ByteString ComputeFingerprint(IReadOnlyList<JobRequest> children, byte[]? salt = null)
     {
         var columns = new SortedSet<(ulong Values, uint Path)>();
         Add("", [.. children.Select(static (child, i) => new Cell(i, "", "", child.Type))], children.Count);
@@ -55,7 +58,7 @@ internal static class GroupIdentity
         }
 
         var bytes = new byte[1 + (Math.Min(columns.Count, MaxColumns) * ColumnBytes)];
-        bytes[0] = Version;
+        bytes[0] = salt is null or [] ? Version : SaltedVersion;
         foreach (var ((values, path), i) in columns.Take(MaxColumns).Select(static (column, i) => (column, i)))
         {
             var column = bytes.AsSpan(1 + (i * ColumnBytes));
@@ -69,17 +72,18 @@ internal static class GroupIdentity
         {
             var distinctCount = column.DistinctBy(static cell => (cell.Indexes, cell.Value)).LongCount();
             columns.Add((
-                distinctCount * childCount > column.Length ? HashColumn(column) : Constant,
+                distinctCount * childCount > column.Length ? HashColumn(column, salt ?? []) : Constant,
                 BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(path)))));
         }
     }
 
-    private static ulong HashColumn(Cell[] column)
+    private static ulong HashColumn(Cell[] column, byte[] salt)
     {
         // A constant in the items of arrays varies only in its positions.
         var first = column[0];
         var isConstant = first.Indexes.Length > 0 && Array.TrueForAll(column, cell => cell.Value == first.Value);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(salt);
         foreach (var (child, indexes, _, value) in column)
         {
             hash.AppendData(Encoding.UTF8.GetBytes($"{Format(child)}{indexes}={(isConstant ? "" : value)}\0"));

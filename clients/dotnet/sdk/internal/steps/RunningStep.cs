@@ -165,7 +165,8 @@ internal sealed class RunningStep(JobContext job, string name, SavedSteps steps)
                 error);
         }
 
-        return json.Length <= SavedSteps.MaxValueBytes ? json : throw _job.Fail(
+        // A codec changes the size, so only the cluster can check it then.
+        return json.Length <= SavedSteps.MaxValueBytes || _job.Encoder.HasCodec ? json : throw _job.Fail(
             $"The {noun} of step '{name}' has {json.Length} bytes; the limit is {SavedSteps.MaxValueBytes}. Store the "
             + $"data elsewhere, and use a reference to it. {Requeue}");
     }

@@ -23,6 +23,7 @@ internal sealed class SavedSteps(JobContext job)
     // Protects _steps, and keeps saves from several threads in the order of their changes.
     private readonly Lock _lock = new();
     private readonly OrderedDictionary<string, V1.Step> _steps = new(StringComparer.Ordinal);
+    private Task _lastSave = Task.CompletedTask;
     private bool _isLoaded = !job.HasSaved;
     private volatile bool _mustAsk = !job.HasSaved;
 
@@ -56,7 +57,7 @@ internal sealed class SavedSteps(JobContext job)
     {
         for (var page = new V1.ListStepsResponse(); !_isLoaded; _isLoaded = page.NextIndex == 0)
         {
-            page = await job.ListStepsAsync(page.NextIndex);
+            page = await job.DecodeAsync(await job.ListStepsAsync(page.NextIndex));
             _mustAsk = _mustAsk || page.ShortOfSpace;
             foreach (var step in page.HasRawState ? throw job.Unreadable("the job's raw state", null) : page.Steps)
             {
@@ -77,7 +78,8 @@ internal sealed class SavedSteps(JobContext job)
         lock (_lock)
         {
             _steps[step.Name] = step;
-            return SendAsync(new V1.SaveStepRequest { Step = step }, step.Name, cancellationToken);
+            var previous = job.Encoder.HasCodec ? _lastSave : Task.CompletedTask;
+            return _lastSave = SendAfterAsync(previous, new V1.SaveStepRequest { Step = step }, cancellationToken);
         }
     }
 
@@ -85,12 +87,26 @@ internal sealed class SavedSteps(JobContext job)
     public async Task SuspendAsync(V1.SaveStepRequest request, CancellationToken cancellationToken)
     {
         await job.PrepareSuspensionAsync();
-        _steps[request.Step.Name] = (await SendAsync(request, request.Step.Name, cancellationToken)).Step;
+        var response = await SendAsync(request, request.Step.Name, cancellationToken);
+        _steps[request.Step.Name] = await job.DecodeAsync(response.Step, cancellationToken);
+    }
+
+    // A codec can take longer for an earlier value.
+    private async Task SendAfterAsync(Task previous, V1.SaveStepRequest request, CancellationToken cancellationToken)
+    {
+        await previous.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await SendAsync(request, request.Step.Name, cancellationToken);
     }
 
     private async Task<V1.SaveStepResponse> SendAsync(
         V1.SaveStepRequest request, string name, CancellationToken cancellationToken)
     {
+        if (job.Encoder.HasCodec && request.Step is { } step)
+        {
+            request.Step = new V1.Step(step) { Value = await job.EncodeAsync(step.Value, $"{job.Id}/{name}") };
+        }
+
         var response = await job.SaveStepAsync(request, name, cancellationToken);
         _mustAsk = response.ShortOfSpace;
         return response;

@@ -101,8 +101,7 @@ internal sealed partial class HandlerRunner(
                     new AttemptSynchronizationContext(job.Context, options.Logger));
             }
 
-            // Treat a null result as success.
-            result = await handlers.Find(job.Context.Type)!(job.Context, job.Stop.Token) ?? JobResult.Success();
+            result = await CallHandlerAsync(job);
             await job.Context.CheckResultAsync(result);
         }
         catch (Exception error)
@@ -134,12 +133,24 @@ internal sealed partial class HandlerRunner(
         // Flush the output first, because the cluster rejects output after the ack.
         await job.Context.WhenOutputIsKeptAsync();
         await (hasCaughtInterruption ? job.Context.ReportCaughtInterruptionAsync() : Task.CompletedTask);
-        home.Post(new FinishedRun(job, result));
+        home.Post(new FinishedRun(job, options.EncodeErrors ? await EncodeErrorAsync(job.Context, result) : result));
         Telemetry.EndRun(activity, job.Context, result, job.RunTime);
 
         // Log only after the result has been posted, so that a logger that throws cannot prevent the ack.
         LogEnd(job.Context, thrown, hasCaughtInterruption);
     }
+
+    private async ValueTask<JobResult> CallHandlerAsync(Lease job)
+    {
+        await (options.Codec is null ? Task.CompletedTask : job.Context.DecodeAsync());
+
+        // Treat a null result as success.
+        var result = await handlers.Find(job.Context.Type)!(job.Context, job.Stop.Token) ?? JobResult.Success();
+        return options.Codec is null ? result : await job.Context.EncodeOutputAsync(result);
+    }
+
+    private static async Task<JobResult> EncodeErrorAsync(JobContext job, JobResult result) =>
+        result.WithError(await job.Encoder.EncodeErrorAsync(result.Error, job.Key));
 
     private void LogEnd(JobContext job, Exception? thrown, bool hasCaughtInterruption)
     {

@@ -104,6 +104,11 @@ internal sealed partial class WorkerLoop
                 _options.ReadsSteps ? [SavedStateCapability, StepsCapability] : [SavedStateCapability]);
         }
 
+        if (_options.Codec is not null)
+        {
+            hello.Capabilities.Add(EncodedValue.Capability);
+        }
+
         if (_session is { } session)
         {
             hello.ResumeSession = session.Id;

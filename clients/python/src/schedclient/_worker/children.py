@@ -5,6 +5,7 @@ Payloads and results are converted in the handler's thread. The coroutines run o
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 from typing import Any
 from urllib.parse import urlencode
@@ -48,7 +49,10 @@ class GroupRunner:
         self._name = name
         self._codecs = [job._result for job in jobs]
         self._jobs = [encode_request(spec) for spec in specs]
-        self._identity = {"name": name, **identity_of(specs)}
+        self._specs = specs
+
+        # The hashes are computed here, unless the codec is needed for them.
+        self._identity = {} if lease.core.encoder.has_codec else identity_of(specs)
         self._page_bytes = MAX_ITEM_BYTES_PER_REQUEST
         self._finished: list[Json] = []
         self.outcomes: list[ChildOutcome[Any]] = []
@@ -94,6 +98,10 @@ class GroupRunner:
             self._guard.wait_for_another_build(f"This build cannot read child {index} of '{self._name}'. {error}")
 
     async def _submit(self) -> None:
+        encoder, key = self._lease.core.encoder, self._lease.key
+        if encoder.has_codec:
+            salt = await encoder.salt_of_children(self._lease.id, key)
+            self._identity = await asyncio.to_thread(identity_of, self._specs, salt)
         response = await self._send({}, [])
         if response.get("payloads_changed"):
             log.warning(
@@ -102,6 +110,8 @@ class GroupRunner:
                 self._lease.id,
                 self._name,
             )
+        if encoder.has_codec and response["state"] != "CHILDREN_FINISHED":
+            self._jobs = [encode_request(await encoder.encode_job(spec, "", key)) for spec in self._specs]
         validated, quota_bytes = 0, 0
         while response["state"] != "CHILDREN_FINISHED":
             start = response.get("next_index", 0)
@@ -127,5 +137,5 @@ class GroupRunner:
 
     async def _send(self, fields: Json, jobs: Sequence[bytes]) -> Json:
         self._guard.check_at_safe_point()
-        head = encode_request(self._identity | fields).removesuffix(b"}")
+        head = encode_request({"name": self._name, **self._identity, **fields}).removesuffix(b"}")
         return await self._lease.run_children(body_of(b'%b,"jobs":[%b]}' % (head, b",".join(jobs)), len(jobs)))

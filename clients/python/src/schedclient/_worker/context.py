@@ -115,7 +115,7 @@ class JobContext:
 
     def dependencies(self) -> list[AwaitedTarget]:
         """Fetches the outcomes and results of the jobs and then the batches in the option ``after``."""
-        return parse_dependencies(_io.block_on(self._lease.read("awaited")))
+        return parse_dependencies(_io.block_on(self._lease.read("awaited", must_decode=False)))
 
     def step(self, name: str, function: Callable[[], R], type: Any = None) -> R:
         """Runs the function and saves its value. If an earlier attempt has finished the step, returns that value.
@@ -240,7 +240,7 @@ class AsyncJobContext:
 
     async def dependencies(self) -> list[AwaitedTarget]:
         """See ``JobContext.dependencies``."""
-        return parse_dependencies(await _io.run(self._job._lease.read("awaited")))
+        return parse_dependencies(await _io.run(self._job._lease.read("awaited", must_decode=False)))
 
     @overload
     def step(self, name: str, function: Callable[[], Awaitable[R]], type: Any = None) -> Coroutine[Any, Any, R]: ...

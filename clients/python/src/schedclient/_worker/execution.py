@@ -11,11 +11,12 @@ from typing import Any
 
 from .. import _tracing
 from .._codec import UNSTORED_RESULT, escape_surrogates, read_payload, to_json
-from .._contract import MAX_RESULT_BYTES
 from .._core import Handler
 from .._errors import ChildFailed, Fail, RateLimited, Snooze, UnreadablePayload
 from .._handles import AWAITED_PATHS
 from .._models import Json
+from .._payload_codec import CodecError
+from .acks import ack_of_codec_error, limit_result
 from .context import CURRENT_JOB, JobContext, RunMiddleware
 from .exits import await_until_exit, call_until_exit
 from .inbox import Inbox
@@ -150,18 +151,13 @@ class Execution:
         if result is None:
             return {"success": None}
         try:
-            return {"success": self._limit(to_json(self._handler.codec.result.dump(result)))}
+            text = to_json(self._handler.codec.result.dump(result))
+
+            # A codec changes the size, so the limit applies after it.
+            return {"success": text if self._lease.core.encoder.has_codec else limit_result(self._lease, text)}
         except Exception as error:  # The work is done, so it must not be repeated.
             log.warning("The result of job %s could not be stored: %s", self._lease.id, error)
             return {"success": _shorten(f"{UNSTORED_RESULT}{error}")}
-
-    def _limit(self, result: str) -> str:
-        """Leaves an oversized result just long enough for the cluster to mark it as truncated."""
-        if len(result) <= MAX_RESULT_BYTES // 4 or len(data := result.encode()) <= MAX_RESULT_BYTES:
-            return result
-        message = "The result of job %s has %d bytes, but the limit is %d, so it cannot be read. Return a reference."
-        log.warning(message, self._lease.id, len(data), MAX_RESULT_BYTES)
-        return data[: MAX_RESULT_BYTES + 4].decode(errors="ignore")
 
     def _failure(self, error: BaseException) -> Json:
         """Never raises, because the slot would stay in use."""
@@ -190,6 +186,8 @@ class Execution:
                 pause = {"retry_after": error.retry_after, "whole_queue": error.whole_queue}
                 return {"rate_limited": {**pause, "message": _shorten(error.reason)}}
             _tracing.record_failure(error)
+            if isinstance(error, CodecError):
+                return ack_of_codec_error(self._lease, error)
             if isinstance(error, UnreadablePayload):
                 log.error("Job %s waits for another build. %s", self._lease.id, error)
                 return {"unreadable_payload": _shorten(str(error))}

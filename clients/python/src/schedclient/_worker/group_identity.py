@@ -13,7 +13,7 @@ from typing import Any
 
 from .._models import Json
 
-VERSION = b"\x01"
+VERSION, SALTED_VERSION = b"\x01", b"\x02"
 MAX_COLUMNS = 32
 CONSTANT = b"\xff" * 8
 MAX_SAFE_INTEGER = 2**53 - 1
@@ -22,45 +22,45 @@ MAX_SAFE_INTEGER = 2**53 - 1
 _Cell = tuple[int, str, str]
 
 
-def identity_of(specs: Sequence[Json]) -> Json:
-    """Returns the fields of a request that identify its children."""
+def identity_of(specs: Sequence[Json], salt: bytes = b"") -> Json:
+    """Returns the fields of a request that identify its children. With a secret salt, no guess can be tested."""
     children = [(spec["type"], _payload_of(spec)) for spec in specs]
-    digest = hashlib.sha256()
+    digest = hashlib.sha256(salt)
     for type, payload in children:
         for part in (type.encode(), payload):
             digest.update(len(part).to_bytes(4, "big") + part)
     return {
         "count": len(children),
         "hash_base64": base64.b64encode(digest.digest()).decode(),
-        "fingerprint_base64": base64.b64encode(fingerprint_of(children)).decode(),
+        "fingerprint_base64": base64.b64encode(fingerprint_of(children, salt)).decode(),
     }
 
 
-def fingerprint_of(children: Sequence[tuple[str, bytes]]) -> bytes:
+def fingerprint_of(children: Sequence[tuple[str, bytes]], salt: bytes = b"") -> bytes:
     """Takes each child's type and payload."""
     counts = Counter(type for type, _ in children)
     columns = defaultdict[tuple[str, str], list[_Cell]](list)
     for child, (type, payload) in enumerate(children):
         for path, indexes, value in _values_of(payload):
             columns[type, path].append((child, indexes, value))
-    hashes = {_column_of(type + path, cells, counts[type]) for (type, path), cells in columns.items()}
-    hashes.add(_column_of("", [(child, "", type) for child, (type, _) in enumerate(children)], len(children)))
-    return VERSION + b"".join(sorted(hashes)[:MAX_COLUMNS])
+    hashes = {_column_of(type + path, cells, counts[type], salt) for (type, path), cells in columns.items()}
+    hashes.add(_column_of("", [(child, "", type) for child, (type, _) in enumerate(children)], len(children), salt))
+    return (SALTED_VERSION if salt else VERSION) + b"".join(sorted(hashes)[:MAX_COLUMNS])
 
 
 def _payload_of(spec: Json) -> bytes:
     return base64.b64decode(spec.get("payload_base64", "")) or str(spec.get("payload", "")).encode()
 
 
-def _column_of(path: str, cells: list[_Cell], child_count: int) -> bytes:
+def _column_of(path: str, cells: list[_Cell], child_count: int, salt: bytes) -> bytes:
     varies = len({cell[1:] for cell in cells}) * child_count > len(cells)
-    return (_hash_of(cells) if varies else CONSTANT) + hashlib.sha256(path.encode(errors="replace")).digest()[:4]
+    return (_hash_of(cells, salt) if varies else CONSTANT) + hashlib.sha256(path.encode(errors="replace")).digest()[:4]
 
 
-def _hash_of(column: list[_Cell]) -> bytes:
+def _hash_of(column: list[_Cell], salt: bytes) -> bytes:
     # A constant in the items of arrays varies only in its positions.
     is_constant = column[0][1] != "" and len({value for _, _, value in column}) == 1
-    digest = hashlib.sha256()
+    digest = hashlib.sha256(salt)
     for child, indexes, value in column:
         digest.update(f"{child}{indexes}={'' if is_constant else value}\0".encode(errors="replace"))
     return digest.digest()[:8]

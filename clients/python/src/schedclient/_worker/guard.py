@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from typing import NoReturn
 
 from .._errors import Fail, JobCancelledError, Suspended, UnreadableState
+from .._payload_codec import CodecError
 from .lease import Lease
 
 MAX_NAME_CHARS = 128
@@ -105,7 +106,7 @@ class CallGuard:
             yield
         except BaseException as error:
             self.observe(error)
-            if self._lease.cancelled or self._has_interrupted:
+            if self._lease.cancelled or self._has_interrupted or isinstance(error, CodecError):
                 self.end(error)
             raise
         finally:

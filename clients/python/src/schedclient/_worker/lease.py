@@ -61,6 +61,7 @@ class Lease:
         self.name: str = job["lease"]
         self.id: str = job["id"]
         self.type: str = job["type"]
+        self.key: str = job.get("key", "")
         self.queue = queue
         self.stop_reason: StopReason | None = None
         self.output = bytearray()
@@ -176,14 +177,23 @@ class Lease:
 
     async def save_step(self, request: Json) -> Json:
         """Raises ``Suspended`` if the job has to wait, as the request asks or for capacity."""
-        return await self._change("steps", self._numbered(request), lambda response: "suspended" in response)
+        encoder = self.core.encoder
+        async with self._change_lock:
+            if encoder.has_codec and (step := request.get("step")):
+                value = await encoder.encode_text(step["value"], self.key, f"{self.id}/{step['name']}")
+                request = request | {"step": step | {"value": value}}
+            response = await self._change("steps", self._numbered(request), lambda response: "suspended" in response)
+        return await encoder.decode(response, "value")
 
     async def run_children(self, body: bytes) -> Json:
         """Raises ``Suspended`` if the job has to wait for its children or for capacity."""
-        return await self._change("children", body, lambda response: response.get("state") == "CHILDREN_SUSPENDED")
+        async with self._change_lock:
+            return await self._change("children", body, lambda response: response.get("state") == "CHILDREN_SUSPENDED")
 
-    async def read(self, resource: str) -> Json:
-        return await self._call_for_handler("GET", resource)
+    async def read(self, resource: str, *, must_decode: bool = True) -> Json:
+        """Reads steps or outcomes. See ``Encoder.decode``."""
+        response = await self._call_for_handler("GET", resource)
+        return await self.core.encoder.decode(response, "value", "result", must_decode=must_decode)
 
     async def acknowledge(self, ack: Json, batcher: AckBatcher, stopping: asyncio.Event) -> None:
         """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
@@ -236,20 +246,19 @@ class Lease:
         return {**request, "number": self._save_number}
 
     async def _change(self, resource: str, body: Json | bytes, ends_lease: Callable[[Json], bool]) -> Json:
-        """Sends the requests that can end the lease, one at a time and in order."""
-        async with self._change_lock:
-            await self._send_output()
-            self._may_be_suspended = True
-            try:
-                response = await self._call_for_handler("POST", resource, body)
-            finally:
-                self._may_be_suspended = False
-            self._stop_if_cancelling(response)
-            if ends_lease(response):
-                self.is_suspended = True
-                self.stop(StopReason.SUSPENDED)
-                raise Suspended
-            return response
+        """Sends a request that can end the lease. The caller holds ``_change_lock``, which keeps them in order."""
+        await self._send_output()
+        self._may_be_suspended = True
+        try:
+            response = await self._call_for_handler("POST", resource, body)
+        finally:
+            self._may_be_suspended = False
+        self._stop_if_cancelling(response)
+        if ends_lease(response):
+            self.is_suspended = True
+            self.stop(StopReason.SUSPENDED)
+            raise Suspended
+        return response
 
     async def _is_content_rejected(self, error: SchedError) -> bool:
         """An error without a reason is a proxy's. The content is its cause if a heartbeat passes between two such."""

@@ -5,14 +5,17 @@ import os
 import platform
 import time
 import uuid
+from typing import Any
 
 from .._contract import MAX_JOBS_PER_POLL
 from .._core import Core, Handler
 from .._errors import UNAVAILABLE, SchedError
 from .._models import Json
+from .._payload_codec import CodecError
 from .._transport import back_off, segment
 from . import settings
 from .ack_batcher import AckBatcher
+from .acks import ack_of_codec_error, encode_ack
 from .host import HandlerHost
 from .lease import Lease, StopReason, may_have_expired
 from .settings import log
@@ -113,7 +116,7 @@ class QueuePoller:
             "wait": f"{settings.POLL_SECONDS}s",
             "session_ttl": f"{round(self._host.settings.session_ttl * 1_000)}ms",
             "held_leases": [*self._leases, *self._expiring_leases],
-            "capabilities": ["saved_state", "steps"],
+            "capabilities": ["saved_state", "steps", *(["codec"] if self._core.encoder.has_codec else [])],
         }
 
         # A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
@@ -131,7 +134,8 @@ class QueuePoller:
         lease.start_maintenance()
         try:
             if handler := self._core.handlers.get(lease.type):
-                ack = await self._execute(handler, lease)
+                execute = self._execute_with_codec if self._core.encoder.has_codec else self._execute
+                ack = await execute(handler, lease)
             else:
                 log.warning("There is no handler for jobs of type '%s'.", lease.type)
                 ack = {"unsupported_type": True}
@@ -147,6 +151,18 @@ class QueuePoller:
             if lease.is_left_to_expire:
                 self._expiring_leases.append(lease.name)
             self._lease_ended.set()
+
+    async def _execute_with_codec(self, handler: Handler, lease: Lease) -> Json:
+        try:
+            decoding = asyncio.create_task(self._core.encoder.decode(lease.job, "payload", "parent_result"))
+            ends: list[asyncio.Future[Any]] = [decoding, lease.stop_requested]
+            await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+            if decoding.cancel():
+                return lease.interrupted("It had not started.")
+            decoding.result()
+            return await encode_ack(lease, await self._execute(handler, lease))
+        except CodecError as error:
+            return ack_of_codec_error(lease, error)
 
     async def _execute(self, handler: Handler, lease: Lease) -> Json:
         async with self._slots:

@@ -6,6 +6,7 @@ from typing import NamedTuple, NoReturn
 
 from .._errors import SchedError
 from .._models import Json, read_bytes_field
+from .._payload_codec import CodecError
 from .guard import CallGuard
 from .lease import Lease
 
@@ -82,6 +83,8 @@ class SavedSteps:
     async def _send(self, name: str, request: Json) -> Json:
         try:
             response = await self._lease.save_step(request)
+        except CodecError as error:
+            self._guard.end(error)
         except SchedError as error:
             # A step can handle a rejected wait, for example for a job that does not exist.
             if "wait" in request and error.reason not in ("STEPS_TOO_LARGE", *UNSUPPORTED_REASONS):

@@ -12,9 +12,10 @@ from typing import Any
 
 from .._codec import encode_request
 from .._core import Core
-from .._errors import SchedError
+from .._errors import UNAVAILABLE, SchedError
 from .._models import Json, parse_seconds
 from .._options import JobTemplate, QueueOptions, check_options, check_template
+from .._payload_codec import CodecError
 from .._scalars import check_text
 from .._schedules import check_schedule_options, schedule_spec
 from .._splitting import MAX_ITEM_BYTES_PER_REQUEST, body_of
@@ -78,6 +79,8 @@ def declare_schedule(core: Core, name: str, template: JobTemplate, options: Mapp
 class ScheduleSet:
     def __init__(self, core: Core) -> None:
         self._transport = core.transport
+        self._encoder = core.encoder
+        self._encoded: list[Json] | None = None
         self._set = core.name or ""
         self._declared = [schedule_spec(core, name, *core.schedules[name]) for name in sorted(core.schedules)]
         self._queues = [_queue_spec_of(name, core.queues[name]) for name in sorted(core.queues)]
@@ -123,7 +126,10 @@ class ScheduleSet:
 
     async def _apply(self, previous: Mapping[str, bool]) -> Json:
         try:
-            return await self._send_in_parts(self._declared, {"queues": self._queues, "keep": [], **previous})
+            self._encoded = self._encoded or await self._encoder.encode_schedules(self._declared)
+            return await self._send_in_parts(self._encoded, {"queues": self._queues, "keep": [], **previous})
+        except CodecError as error:
+            raise SchedError(str(error), code=UNAVAILABLE) from error
         except SchedError as error:
             # The schedules may be the cause, and the worker must not start without its limits and ordering.
             if self._queues and not error.transient:

@@ -18,6 +18,7 @@ from .._durations import Duration, check_duration
 from .._errors import JobCancelledError, Suspended
 from .._models import Json, parse_if_json
 from .._options import JobRef, job_ids
+from .._payload_codec import CodecError
 from .._scalars import show
 from .._waits import WaitOutcome, parse_wait_outcome
 from .guard import CallGuard
@@ -101,7 +102,7 @@ class StepRunner:
             data = to_exact_json(cursor)
         except (TypeError, ValueError, RecursionError) as error:
             self._guard.fail(f"The cursor of step '{step.name}' cannot be stored. Save plain JSON. {error}")
-        if (size := len((data or "").encode())) > MAX_VALUE_BYTES:
+        if (size := self._stored_size(data)) > MAX_VALUE_BYTES:
             self._guard.fail(
                 f"The cursor of step '{step.name}' has {size:,} bytes, but the limit is {MAX_VALUE_BYTES:,}. Save a "
                 "position, such as an ID, instead of the data."
@@ -188,12 +189,16 @@ class StepRunner:
                 f"Step '{step.name}' has run, but its value cannot be serialized. Return plain JSON, annotate the "
                 f"function's result, or pass its type. {fix} {error}"
             )
-        if (size := len((data or "").encode())) > MAX_VALUE_BYTES:
+        if (size := self._stored_size(data)) > MAX_VALUE_BYTES:
             self._guard.fail(
                 f"Step '{step.name}' has run, but its value has {size:,} bytes, and the limit is {MAX_VALUE_BYTES:,}. "
                 f"Store the data elsewhere, and return a reference to it. {fix}"
             )
         return self._save_value(step.name, data)
+
+    def _stored_size(self, data: str | None) -> int:
+        """A codec changes the size, so only the cluster can check it then."""
+        return 0 if self._lease.core.encoder.has_codec else len((data or "").encode())
 
     def _stored_value(self, name: str, load: Callable[[Any], Any]) -> Any:
         self._guard.check()
@@ -235,6 +240,8 @@ class StepRunner:
             self._guard.check()
             await self.saved.save(step.name, StepRecord(WAITING, cursor), {"wait": wait})
             raise Suspended
+        except CodecError as error:
+            self._guard.end(error)
         finally:
             step.is_in_wait = False
 
