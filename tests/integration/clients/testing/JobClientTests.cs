@@ -77,7 +77,7 @@ public sealed partial class JobClientTests : IAsyncLifetime
 
     [Theory]
     [InlineData(-1, JobState.Dead)]
-    [InlineData(5_000, JobState.Succeeded)]
+    [InlineData(256 * 1024, JobState.Succeeded)]
     public async Task A_failed_job_or_an_oversized_result_throws(int items, JobState state)
     {
         var job = await Jobs.EnqueueAsync(new Quote(items), cancellationToken: Cancelled);

@@ -29,6 +29,12 @@ internal static class HttpExamples
         ("SaveState", """
             {"lease": "5f1b3c7e000040008000000000000001.1.2", "number": 1, "state": {"row": 7}, "step": "load"}
             """),
+        ("SaveStep", """
+            {"lease": "5f1b3c7e000040008000000000000001.1.2", "number": 2,
+             "step": {"name": "load", "state": "STEP_FINISHED", "value": {"rows": 7}}}
+            """),
+        ("ListSteps", """{"lease": "5f1b3c7e000040008000000000000001.1.2"}"""),
+        ("SignalJob", """{"namespace": "shop", "id": "order/17:a", "name": "approval", "value": {"by": "ü"}}"""),
         ("ListAwaited", """{"lease": "5f1b3c7e000040008000000000000001.1.2"}"""),
         ("RunChildren", """
             {"lease": "5f1b3c7e000040008000000000000001.1.2", "name": "pages", "count": 0, "hash_base64": "AQI="}

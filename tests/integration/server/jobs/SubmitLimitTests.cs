@@ -55,15 +55,15 @@ public sealed class SubmitLimitTests(OneNode shared)
     }
 
     [Fact]
-    public async Task A_payload_has_at_most_64_KiB()
+    public async Task A_payload_has_at_most_256_KiB()
     {
-        await SubmitAsync(job => job.Payload = Bytes(64 << 10));
+        await SubmitAsync(job => job.Payload = Bytes(256 << 10));
 
-        var rejection = await RejectedAsync(job => job.Payload = Bytes((64 << 10) + 1));
+        var rejection = await RejectedAsync(job => job.Payload = Bytes((256 << 10) + 1));
 
         Assert.Equal((StatusCode.InvalidArgument, "PAYLOAD_TOO_LARGE"), (rejection.Code, rejection.Reason));
-        Assert.Equal("65536", rejection.Facts["limit"]);
-        MessageAssert.Has(rejection.Message, "65537", "65536");
+        Assert.Equal("262144", rejection.Facts["limit"]);
+        MessageAssert.Has(rejection.Message, "262145", "262144");
     }
 
     [Fact]

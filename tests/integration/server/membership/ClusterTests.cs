@@ -141,7 +141,7 @@ public sealed class ClusterTests(ThreeNodes shared) : IClassFixture<ThreeNodes>
         var good = Enumerable.Range(0, 200)
             .Select(i => follower.Api.SubmitAsync(new JobSpec { Id = $"together-{i}", Type = "t" })).ToList();
         var large = follower.Api.SubmitAsync(
-            new JobSpec { Id = "large", Type = "t", Payload = ByteString.CopyFrom(new byte[(64 << 10) + 1]) });
+            new JobSpec { Id = "large", Type = "t", Payload = ByteString.CopyFrom(new byte[(256 << 10) + 1]) });
         var taken = follower.Api.SubmitAsync(new JobSpec { Id = "taken", Type = "another" });
         good.AddRange(Enumerable.Range(200, 200)
             .Select(i => follower.Api.SubmitAsync(new JobSpec { Id = $"together-{i}", Type = "t" })));
