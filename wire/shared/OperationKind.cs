@@ -18,4 +18,7 @@ public enum OperationKind : byte
     PauseKey = 10,
     ResumeKey = 11,
     Signal = 12,
+
+    /// <summary>Precedes another operation, which only a client with a payload codec may send.</summary>
+    NeedsCodec = 13,
 }

@@ -252,7 +252,9 @@ public sealed partial class OutboxRelay(OutboxDatabase database, SchedClient cli
     /// <summary>Whether the error is permanent and specific to this job.</summary>
     public static bool IsFinal([NotNullWhen(true)] SchedException? error) => error?.Reason switch
     {
-        // An error without a reason did not come from a node, so it is not a permanent rejection.
+        _ when error?.InnerException is KeyDeletedException => true,
+
+        // Any other error without a reason did not come from a node, so it is not a permanent rejection.
         null or "" or ErrorReasons.NoClockQuorum or ErrorReasons.NotLeader => false,
         ErrorReasons.MessageTooLarge => true,
         ErrorReasons.QuotaExceeded or ErrorReasons.LimitReached =>

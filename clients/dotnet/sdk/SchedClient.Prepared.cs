@@ -71,7 +71,7 @@ public sealed partial class SchedClient
     /// Sends prepared operations concurrently; only their versions order them. Each is accepted or rejected
     /// individually. An operation that has nothing to do succeeds: it was superseded, its schedule is already deleted,
     /// or it is a job with <see cref="UniqueConflict.Reject"/> whose unique key is in use. An operation of a kind that
-    /// only a newer SDK knows fails with <see cref="ErrorCode.Unimplemented"/>.
+    /// only a newer SDK knows fails with <see cref="ErrorCode.Unimplemented"/>. The client's codec encodes the values.
     /// </summary>
     /// <param name="operations">The operations.</param>
     /// <param name="cancellationToken">Cancels the request. Some of the operations may still be applied.</param>
@@ -82,18 +82,23 @@ public sealed partial class SchedClient
         ArgumentNullException.ThrowIfNull(operations);
         return _core.Executor.RunAsync<IReadOnlyList<SchedException?>>(async () =>
         {
-            var parsed = operations.Select(TryParse).ToArray();
+            var ready = await Task.WhenAll(operations.Select(each => TryEncodeAsync(each, cancellationToken)));
+            var parsed = Array.ConvertAll(ready, static each => each.Message);
 
             // These jobs have no order, so a job that exceeds a quota must not hold back the others.
             var submitting = SendAllAsync(
                 [.. parsed.OfType<V1.JobSpec>()], static result => result.Error!.IsTransient, cancellationToken);
-            var others = new Queue<SchedException?>(await Task.WhenAll(operations.Zip(parsed)
-                .Where(static each => each.Second is not V1.JobSpec)
-                .Select(each => TryApplyAsync(each.First, each.Second, cancellationToken))));
+            var others = new Queue<SchedException?>(await Task.WhenAll(ready
+                .Where(static each => each.Message is not V1.JobSpec)
+                .Select(async each => each.Error ?? await TryApplyAsync(each.Message!, cancellationToken))));
             var jobs = new Queue<SubmitResult>(await submitting);
             return [.. parsed.Select(each => each is V1.JobSpec job ? ErrorOf(job, jobs.Dequeue()) : others.Dequeue())];
         });
     }
+
+    internal static PreparedOperation RequireCodec(PreparedOperation operation) => NeedsCodec(operation)
+        ? operation
+        : operation with { Bytes = (byte[])[(byte)OperationKind.NeedsCodec, .. operation.Bytes.Span] };
 
     internal static bool CanBeDiscarded(PreparedOperation operation) => TryParse(operation) is V1.JobSpec job
         && Messages.ToUnique(job.Unique) is { OnConflict: UniqueConflict.Reject or UniqueConflict.ReturnExisting };
@@ -125,12 +130,42 @@ public sealed partial class SchedClient
         return new PreparedOperation(bytes);
     }
 
+    private static bool NeedsCodec(PreparedOperation operation) =>
+        operation.Bytes.Span is [(byte)OperationKind.NeedsCodec, ..];
+
+    private static ReadOnlySpan<byte> WithoutPrefix(PreparedOperation operation) =>
+        operation.Bytes.Span[(NeedsCodec(operation) ? 1 : 0)..];
+
+    // Returns either the message to send or an error.
+    private async Task<(IMessage? Message, SchedException? Error)> TryEncodeAsync(
+        PreparedOperation operation, CancellationToken cancellationToken)
+    {
+        if (NeedsCodec(operation) && !_core.Caller.Encoder.HasCodec)
+        {
+            return (null, new SchedException(
+                ErrorCode.Unimplemented,
+                ErrorReasons.NotSupported,
+                "The stored operation must be encoded, so it waits for an application that has the payload codec."));
+        }
+
+        try
+        {
+            return TryParse(operation) is { } message
+                ? (await _core.Caller.Encoder.EncodeAsync(message, cancellationToken), null)
+                : (null, NewUnreadableError(operation));
+        }
+        catch (CodecException error)
+        {
+            return (null, error);
+        }
+    }
+
     // Returns the operation's message with its headers and version, or null for corrupt data.
     private static IMessage? TryParse(PreparedOperation operation)
     {
         try
         {
-            return operation.Bytes.Span is [var kind, .. var rest]
+            return WithoutPrefix(operation) is [var kind, .. var rest]
                 ? WithVersion(WithHeaders(Parse((OperationKind)kind, rest), operation.Headers), operation.Version)
                 : null;
         }
@@ -211,7 +246,8 @@ public sealed partial class SchedClient
             : result.Error;
 
     private static SchedException NewUnreadableError(PreparedOperation operation) =>
-        operation.Bytes.Span is [> 0 and <= MaxOperationKind and var kind, ..] && !Enum.IsDefined((OperationKind)kind)
+        WithoutPrefix(operation) is [> 0 and <= MaxOperationKind and var kind, ..]
+            && !Enum.IsDefined((OperationKind)kind)
             ? new SchedException(
                 ErrorCode.Unimplemented,
                 ErrorReasons.NotSupported,
@@ -221,8 +257,7 @@ public sealed partial class SchedClient
                 ErrorReasons.InvalidField,
                 "The stored operation is corrupt, or does not come from SchedClient.");
 
-    private async Task<SchedException?> TryApplyAsync(
-        PreparedOperation operation, IMessage? message, CancellationToken cancellationToken)
+    private async Task<SchedException?> TryApplyAsync(IMessage message, CancellationToken cancellationToken)
     {
         try
         {
@@ -238,8 +273,7 @@ public sealed partial class SchedClient
                 V1.DeleteKeyOverrideRequest deleteOverride => await ApplyAsync(deleteOverride, cancellationToken),
                 V1.PauseKeyRequest pause => await ApplyAsync(pause, cancellationToken),
                 V1.ResumeKeyRequest resume => await ApplyAsync(resume, cancellationToken),
-                V1.SignalJobRequest signal => await ApplyAsync(signal, cancellationToken),
-                _ => NewUnreadableError(operation),
+                _ => await ApplyAsync((V1.SignalJobRequest)message, cancellationToken),
             };
         }
         catch (SchedException error)

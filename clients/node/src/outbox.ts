@@ -59,7 +59,10 @@ export class Outbox {
   /** Records prepared jobs in order, with one statement, and returns their IDs. */
   async submitMany(jobs: Iterable<PreparedJob>): Promise<string[]> {
     const specs = specsOf(this.#services, jobs);
-    const requests = specs.map((spec) => this.#services.submitter.serialize(spec, async (json) => json));
+    const { submitter, transport } = this.#services;
+    const requests = specs.map(async (spec) =>
+      submitter.serialize(await transport.encoder.encodeJob(spec, spec.id), async (json) => json),
+    );
     await this.#write("submit", requests);
     return specs.map(({ id }) => `${id}`);
   }
@@ -91,10 +94,18 @@ export class Outbox {
     await this.#writeOne("delete_schedule", changeRequest("delete", name, options));
   }
 
-  /** Records `Sched.signal`. The relay sends it after the job, and discards it with a warning if it is too late. */
-  async signal(id: JobRef, name: string, ...value: [value?: unknown]): Promise<void> {
-    const job = JobHandle.of(this.#services.transport, id);
-    const request = job.signalRequest(name, value).then((signal) => ({ ...signal, id: job.id }));
+  /**
+   * Records `Sched.signal`. The relay sends it after the job, and discards it with a warning if it is too late. A client
+   * with a codec needs the job's fairness key in `options.key`, or `""` if it has none.
+   */
+  async signal(id: JobRef, name: string, ...rest: [value?: unknown, options?: { key?: string }]): Promise<void> {
+    const [job, key] = [JobHandle.of(this.#services.transport, id), rest[1]?.key];
+    if (this.#services.transport.encoder.hasCodec && typeof key !== "string") {
+      invalid("options.key", 'the fairness key of the job, or "", because the codec needs it', key);
+    }
+
+    const value: [value?: unknown] = rest.length > 0 ? [rest[0]] : [];
+    const request = job.signalRequest(name, value, key).then((signal) => ({ ...signal, id: job.id }));
     await this.#writeOne("signal", request);
   }
 

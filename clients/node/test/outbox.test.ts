@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, it, type TestContext } from "node:test";
 import pg from "pg";
-import { type Outbox, Sched, type SchedOptions } from "schedclient";
+import { AesGcmCodec, type Outbox, Sched, type SchedOptions } from "schedclient";
 import { SchedTest } from "schedclient/testing";
 import { connect, eventually, type Json, PACKAGE, Program } from "./support.js";
 
@@ -102,6 +102,26 @@ it("keys, schedules and signals follow their last commit", async () => {
   await relayed();
   assert.equal((await sched.get(last)).state, "CANCELLED");
   await assert.rejects(sched.getSchedule("digest"), { reason: "SCHEDULE_NOT_FOUND" });
+});
+
+it("a client with a codec records only encoded values", async () => {
+  const key = Buffer.alloc(32);
+  const own = client({ codec: new AesGcmCodec({ keys: { a: key }, currentKeyId: "a", fingerprintKey: key }) });
+  const job = own.prepare("t", "secret", { id: "encoded", key: "k", onDead: own.prepare("t", "secret") });
+  const record = async (outbox: Outbox) => {
+    await outbox.submitMany([job]);
+    await outbox.putSchedule("encoded", own.prepare("t", "secret"), { manual: true });
+    await assert.rejects(outbox.signal("encoded", "go", "secret"), /options.key/);
+    await outbox.signal("encoded", "go", "secret", { key: "k" });
+  };
+  await transact(record, "COMMIT", own);
+  await relayed();
+
+  const stored = [await read("jobs/encoded"), await read("schedules/encoded")];
+  assert.doesNotMatch(JSON.stringify(stored), /secret/);
+  assert.equal(stored[0].signals.length, 1);
+  assert.ok((await own.submitMany([job]))[0]?.duplicate);
+  await own.signal("encoded", "go", "secret");
 });
 
 it("the relay creates a declared queue with its ordering", async () => {

@@ -16,7 +16,7 @@ from psycopg.rows import dict_row, scalar_row
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session, sessionmaker
 
-from schedclient import AsyncSched, JobState, Sched, SchedError
+from schedclient import AesGcmCodec, AsyncSched, JobState, Sched, SchedError
 from schedclient.testing import SchedTest
 
 from .support import SOURCE, eventually, list_jobs, python, run_postgres
@@ -137,6 +137,26 @@ with pytest.raises(RuntimeError, match="autocommit"):
     await relayed(database)
 
     assert await ids_in(sched, name) == [f"{name}-kept"]
+
+
+async def test_a_client_with_a_codec_records_only_encoded_values(url: str, database: str, name: str) -> None:
+    sched = AsyncSched(url, codec=AesGcmCodec({"a": bytes(32)}, "a", bytes(32)))
+    job = sched.prepare("t", "secret", id=name, queue=name, key="k", on_dead=sched.prepare("t", "secret"))
+    async with begin_async("psycopg", database) as transaction:
+        await sched.in_transaction(transaction).submit(job)
+    with begin("psycopg", database) as transaction:
+        outbox = sched.sync.in_transaction(transaction)
+        outbox.put_schedule(name, sched.prepare("t", "secret"), manual=True)
+        with pytest.raises(TypeError, match="'key' is None"):
+            outbox.signal(name, "go", "secret")
+        outbox.signal(name, "go", "secret", key="k")
+    await relayed(database)
+
+    stored = [(await AsyncSched(url).get(name)).raw, (await AsyncSched(url).get_schedule(name)).raw]
+    assert "secret" not in str(stored)
+    assert len(stored[0]["signals"]) == 1
+    assert (await sched.submit_many([job]))[0].duplicate
+    await sched.signal(name, "go", "secret")
 
 
 async def test_a_job_equals_its_direct_submission(sched: AsyncSched, database: str, name: str) -> None:

@@ -31,7 +31,7 @@ internal sealed class Outbox(
         var job = WaitInsteadOfConflict(CountFromNow(request)) with { Id = request.Id ?? NewId() };
         var key = job.Unique is { OnConflict: UniqueConflict.Latest } unique ? HashOf("job", unique.Key) : null;
         var prepared = client.PrepareSubmit(key is null ? job : OutboxVersionCheck.WithPlaceholderHeader(job));
-        return new OutboxOperation(job.Id!, prepared, key)
+        return new OutboxOperation(job.Id!, Protect(prepared), key)
         {
             OrderHash = job.Key is null ? null : HashOf("order", $"{job.Queue}\0{job.Key}"),
             HasGeneratedId = request.Id is null,
@@ -47,7 +47,7 @@ internal sealed class Outbox(
 
     /// <summary>The signals of one job and name are sent in order, so that the first to commit wins.</summary>
     public OutboxOperation NewSignal(string id, string name, byte[] value) =>
-        new($"signal {id} {NewId()}", SchedClient.PrepareSignal(id, name, value), keyHash: null)
+        new($"signal {id} {NewId()}", Protect(SchedClient.PrepareSignal(id, name, value)), keyHash: null)
         {
             OrderHash = HashOf("signal", $"{id}\n{name}"),
         };
@@ -63,7 +63,7 @@ internal sealed class Outbox(
         var id = $"batch {name} {NewId()}";
         var orderHash = OutboxHash.OfBatch(NamespaceOf(client), name);
         return client.PrepareBatch(name, ToBatchJobs(jobs), onSuccess, onFinish).Select(
-            prepared => new OutboxOperation(id, prepared, keyHash: null) { OrderHash = orderHash });
+            prepared => new OutboxOperation(id, Protect(prepared), keyHash: null) { OrderHash = orderHash });
     }
 
     public OutboxOperation NewPut(ScheduleRequest schedule)
@@ -84,7 +84,7 @@ internal sealed class Outbox(
 
         OutboxTimesValidator.ValidateTimes(schedule, NamespaceOf(client));
         OutboxTimesValidator.ValidateDue(schedule.Job, time.GetUtcNow());
-        return new($"put-schedule {schedule.Name} {NewId()}", prepared, HashOf("schedule", schedule.Name));
+        return new($"put-schedule {schedule.Name} {NewId()}", Protect(prepared), HashOf("schedule", schedule.Name));
     }
 
     public OutboxOperation NewDelete(string name) =>
@@ -268,6 +268,10 @@ internal sealed class Outbox(
     // A change replaces the whole setting, so it supersedes all earlier changes of that setting, even a removal.
     private OutboxOperation NewKeyChange(string setting, string queue, string key, PreparedOperation prepared) =>
         new($"key-{setting} {queue} {key} {NewId()}", prepared, HashOf(setting, $"{queue}\0{key}"));
+
+    // Another relay of the table, such as schedctl, would send the operation's values in the clear.
+    private PreparedOperation Protect(PreparedOperation prepared) =>
+        settings.Codec is null ? prepared : prepared.RequireCodec();
 
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
 

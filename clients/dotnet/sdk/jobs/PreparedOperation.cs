@@ -26,4 +26,10 @@ public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version 
     /// create them first.
     /// </summary>
     public WaitTargets? After => SchedClient.FindDependencies(this);
+
+    /// <summary>
+    /// Returns an operation that only a client with a <see cref="SchedClientOptions.Codec"/> sends. Its stored bytes
+    /// stay clear, because the codec is applied when it is sent.
+    /// </summary>
+    public PreparedOperation RequireCodec() => SchedClient.RequireCodec(this);
 }

@@ -4,7 +4,7 @@ import json
 import logging
 import time
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Unpack
 from weakref import WeakKeyDictionary
 
@@ -42,6 +42,7 @@ class _Operations:
 
     kind: str
     requests: list[bytes]
+    key: str = ""  # The fairness key of a signal's job.
 
     @property
     def job_ids(self) -> list[str]:
@@ -83,9 +84,25 @@ class _Recorder:
         check_flag("cancel_running", cancel_running)
         return _one("delete_schedule", {"names": [check_text("name", name)], "cancel_running": cancel_running})
 
-    def _signal(self, id: JobRef, name: str, value: object) -> _Operations:
+    def _signal(self, id: JobRef, name: str, value: object, key: str | None) -> _Operations:
+        if self._core.encoder.has_codec and not isinstance(key, str):
+            raise TypeError(f"'key' is {key!r}, but the codec needs the fairness key of the job, or '' if it has none.")
         job = JobHandle[Any](self._core, {"id": job_id(id)}, UNTYPED)
-        return _one("signal", job._signal_request(name, value) | {"id": job.id})
+        return replace(_one("signal", job._signal_request(name, value) | {"id": job.id}), key=key or "")
+
+    async def _apply_codec(self, operations: _Operations) -> _Operations:
+        encoder, requests = self._core.encoder, []
+        for request in map(json.loads, operations.requests):
+            match operations.kind:
+                case "submit":
+                    requests.append(await encoder.encode_job(request, request["id"]))
+                case "put_schedule":
+                    requests += await encoder.encode_schedules([request])
+                case "signal":
+                    requests.append(await encoder.encode_signal(request, request["id"], operations.key))
+                case _:
+                    return operations
+        return replace(operations, requests=[*map(encode_request, requests)])
 
     def _values(self, operations: _Operations, transaction: Rows) -> list[str]:
         transport, ordering = self._core.transport, b""
@@ -154,15 +171,19 @@ class Outbox(_Recorder):
         """Records ``Sched.delete_schedule``."""
         self._write(self._delete(name, cancel_running))
 
-    def signal(self, id: JobRef, name: str, value: object = True) -> None:
-        """Records ``Sched.signal``. The relay sends it after the job, and discards it with a warning if it is late."""
-        self._write(self._signal(id, name, value))
+    def signal(self, id: JobRef, name: str, value: object = True, *, key: str | None = None) -> None:
+        """Records ``Sched.signal``. The relay sends it after the job, and discards it with a warning if it is late.
+
+        A client with a codec needs the job's fairness key in ``key``, or "" if it has none.
+        """
+        self._write(self._signal(id, name, value, key))
 
     def _write(self, operations: _Operations) -> _Operations:
         if self._query is None:
             _io.block_on(self._record_in_test_mode(operations))
         else:
-            _check_added(self._query(_ADD, self._values(operations, self._query(_READ_ID, []))))
+            stored = _io.block_on(self._apply_codec(operations)) if self._core.encoder.has_codec else operations
+            _check_added(self._query(_ADD, self._values(stored, self._query(_READ_ID, []))))
         return operations
 
 
@@ -199,15 +220,17 @@ class AsyncOutbox(_Recorder):
         """See ``Outbox.delete_schedule``."""
         await self._write(self._delete(name, cancel_running))
 
-    async def signal(self, id: JobRef, name: str, value: object = True) -> None:
+    async def signal(self, id: JobRef, name: str, value: object = True, *, key: str | None = None) -> None:
         """See ``Outbox.signal``."""
-        await self._write(self._signal(id, name, value))
+        await self._write(self._signal(id, name, value, key))
 
     async def _write(self, operations: _Operations) -> _Operations:
         if self._query is None:
             await _io.run(self._record_in_test_mode(operations))
         else:
-            _check_added(await self._query(_ADD, self._values(operations, await self._query(_READ_ID, []))))
+            transaction = await self._query(_READ_ID, [])
+            stored = await _io.run(self._apply_codec(operations)) if self._core.encoder.has_codec else operations
+            _check_added(await self._query(_ADD, self._values(stored, transaction)))
         return operations
 
 
