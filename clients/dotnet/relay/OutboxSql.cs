@@ -246,7 +246,9 @@ public sealed record OutboxSql
                 (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('sched_outbox')),
                 quote_ident(current_schema()))
             """,
-        BeforeRead = "SET LOCAL idle_in_transaction_session_timeout = '30s';",
+
+        // Until a new backlog is analyzed, the read looks expensive, and each page would wait for the JIT compiler.
+        BeforeRead = "SET LOCAL idle_in_transaction_session_timeout = '30s'; SET LOCAL jit = off;",
     };
 
     // The SQL Server dialect. Rows locked by a relay whose machine dies are soon released, because SQL Server detects a
