@@ -1,7 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Sched.Hosting;
 using Sched.Sdk;
-using Sched.Tests.Fakes;
 using Xunit;
 
 namespace Sched.Tests.Hosting;
