@@ -268,7 +268,7 @@ bench-smoke: build node-client $(BULLMQ)
 bench-clients: publish node-client $(BULLMQ)
 	@$(BENCH_CLIENTS) $(ARGS)
 
-# Measure the rate and latency of the outbox in Python and Node.js; two minutes.
+# Measure the rate and latency of the outbox in Python and Node.js; three minutes.
 bench-outbox: node-client $(MEASURED)
 	@python3 bench/clients/outbox.py "$(or $(SCHED_PROGRAMS),$(DIR))"
 
