@@ -118,7 +118,15 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
             """,
         ["job delete"] = """
               schedctl job delete report-2031-07
-              schedctl job delete --finished --label customer=17 --yes
+              schedctl job delete --finished --queue load-test --yes
+
+            Copies in children, follow-ups and schedules stay. To remove a customer's data, use 'key erase'.
+            """,
+        ["key erase"] = """
+              schedctl key erase customer-17
+              schedctl key erase customer-17 --yes --output json
+
+            The exit code is 0 only if nothing was left. The bytes leave the nodes' disks and the backups later.
             """,
         ["bulk stop"] = "  schedctl bulk list; schedctl bulk stop 0198b1c2-7d3e-7f00-8000-0123456789ab",
         ["bulk undo"] = "  schedctl bulk list; schedctl bulk undo 0198b1c2-7d3e-7f00-8000-0123456789ab",

@@ -6,7 +6,7 @@ using Sched.V1;
 
 namespace Sched.Cli.Keys;
 
-/// <summary><c>key list|get|set|unset|pause|resume</c>.</summary>
+/// <summary><c>key list|get|set|unset|pause|resume|erase</c>.</summary>
 internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environment)
 {
     private delegate Task KeyAction(CommandContext context, string queue, string key, CancellationToken stop);
@@ -14,9 +14,10 @@ internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environm
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var keys = new KeyCommands(globals, environment);
-        return new Command("key", "Overrides the limits of one fairness key, such as a tenant, or pauses it.")
+        return new Command("key", "Overrides the limits of one fairness key, such as a tenant, pauses it or erases it.")
         {
             keys.NewList(), keys.NewGet(), keys.NewSet(), keys.NewUnset(), keys.NewPause(), keys.NewResume(),
+            EraseKeyCommand.New(globals, environment),
         };
     }
 

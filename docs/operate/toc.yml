@@ -24,6 +24,8 @@
       href: tls.md
     - name: Namespaces and quotas
       href: namespaces.md
+    - name: Erase a customer's data
+      href: erasure.md
 - name: Observe
   expanded: true
   items:

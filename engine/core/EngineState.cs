@@ -101,6 +101,7 @@ internal sealed class EngineState : IDisposable
         ReadyRuns.Dispose();
         Leases.Dispose();
         Undo.Dispose();
+        Pins.Dispose();
         History.Dispose();
         Batches.Dispose();
         Schedules.Dispose();

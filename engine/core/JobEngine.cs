@@ -50,6 +50,9 @@ public sealed partial class JobEngine : IDisposable
         JobMutationHandler = new JobMutationHandler(
             entry, runs, queues, ready, history, batches, keyVersions, waits, savedStates, families, transitions,
             lookup, uniqueKeys, scheduleRuns, state.Undo);
+        ScheduleHandler = new ScheduleHandler(
+            entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, savedStates,
+            firing);
         BulkOperationHandler = CreateBulkOperationHandler(lookup, uniqueKeys, transitions);
         BatchHandler = new BatchHandler(entry, reads, runs, queues, batches, BulkOperationHandler, scheduleRuns);
         var runFactory = new RunFactory(
@@ -57,9 +60,6 @@ public sealed partial class JobEngine : IDisposable
         SubmitHandler = new SubmitHandler(
             entry, runs, queues, ready, history, scheduleRuns, batches, keyVersions, waits, savedStates, families,
             claims, state.Answers, _admission, lookup, uniqueKeys, runFactory);
-        ScheduleHandler = new ScheduleHandler(
-            entry, reads, runs, queues, history, schedules, scheduleRuns, batches, changeLog, keyVersions, savedStates,
-            firing);
         OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, state.TimeZones);
         CalendarHandler = new CalendarHandler(entry, queues, schedules);
         GrantHandler = new GrantHandler(entry, runs, queues, ready, skipped, leases, transitions);
@@ -278,9 +278,12 @@ public sealed partial class JobEngine : IDisposable
         var undoHandler = new UndoHandler(
             _applyContext, State.Runs, State.Batches, State.Waits, State.Pins, State.SavedStates, State.Families,
             lookup, uniqueKeys, JobMutationHandler, transitions, State.Undo);
+        var erasure = new ErasureHandler(
+            _applyContext, State.Runs, State.Queues, State.History, State.Batches, State.Marks, lookup,
+            JobMutationHandler, ScheduleHandler);
         return new BulkOperationHandler(
             _applyContext, State.Runs, State.Queues, State.Leases, State.History, State.Batches, lookup,
-            JobMutationHandler, State.BulkOperations, State.Marks, State.Undo, undoHandler,
+            JobMutationHandler, State.BulkOperations, State.Marks, State.Undo, undoHandler, erasure,
             new BulkSelection(_applyContext, State.Queues, lookup, State.Undo));
     }
 

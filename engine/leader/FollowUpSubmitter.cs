@@ -142,11 +142,21 @@ internal sealed partial class FollowUpSubmitter(
         var body = JobBody.Read(template.Job.Body);
         var queue = template.Queue.Length > 0 ? template.Queue : parentQueue;
         var fairnessKey = template.Job.Key.IsEmpty ? parent.Key : template.Job.Key;
-        var parentBody = JobBody.Read(parent.Body);
+        var parentBody = await IsFirstJobDeletedAsync(batch)
+            ? new JobBody("", "", [], [], default)
+            : JobBody.Read(parent.Body);
         var headers = MergeHeaders(parentBody.Headers, body.Headers, metadata);
         var labels = body.Labels.Concat(parentBody.ListInheritedLabels(body.Labels));
         body = body with { Labels = [.. labels.OrderBy(static label => label.Key, StringComparer.Ordinal)] };
         var bytes = new ArrayBufferWriter<byte>();
+
+        // A batch's follow-up with a key of its own is tied to the first job only by what it has inherited.
+        var hasOrigin = batch is not { BelongsToScheduleRun: false } || template.Job.Key.IsEmpty
+            || parentBody.Headers.Length + parentBody.Labels.Length > 0;
+        if (hasOrigin && host.Read(static engine => engine.Rules.ErasesKeys))
+        {
+            body = body with { OriginKeys = OriginKeys.Inherit(in parent, fairnessKey.Span) };
+        }
 
         // The result is copied, so that the follow-up needs neither a role to read its predecessor nor the
         // predecessor's record.
@@ -168,6 +178,9 @@ internal sealed partial class FollowUpSubmitter(
             Log.Rejected(logger, job.FormatId(), body.Type, queue, code);
         }
     }
+
+    private async Task<bool> IsFirstJobDeletedAsync(BatchView? batch) =>
+        batch is { FirstJobSeq: > 0 } && (await reader.ReadOutcomeAsync(batch.FirstJobSeq)).IsDeleted;
 
     // Builds headers that describe the predecessor, for use in notifications such as emails.
     private static Dictionary<string, string> BuildParentHeaders(

@@ -497,8 +497,10 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     private async Task<string> ReadReturnReasonAsync(FencingToken attempt)
     {
-        var why = Encoding.UTF8.GetString((await node.RecordReader.ReadAttemptAsync(attempt)).ErrorMessage.Span);
-        return why.Length == 0 ? "" : $" Reason: {ErrorFingerprinter.QuoteHeadline(why)}";
+        var record = await node.RecordReader.ReadAttemptAsync(attempt);
+        return record.ErrorMessage.IsEmpty || (await node.RecordReader.ReadOutcomeAsync(record.RunSeq)).IsDeleted
+            ? ""
+            : $" Reason: {ErrorFingerprinter.QuoteHeadline(Encoding.UTF8.GetString(record.ErrorMessage.Span))}";
     }
 
     private async Task CheckLateSchedulesAsync()

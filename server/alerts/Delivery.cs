@@ -27,6 +27,9 @@ internal sealed partial record Delivery(DeliveryStatus Status, string Error, Tim
 
     private const int MaxErrorChars = 300;
 
+    // A reply that shares this many consecutive characters with a notification counts as repeating it.
+    private const int MinEchoChars = 10;
+
     // A shorter part of a URL is no secret, and would match ordinary words.
     private const int MinSecretChars = 6;
 
@@ -68,6 +71,25 @@ internal sealed partial record Delivery(DeliveryStatus Status, string Error, Tim
             Fail(isRejected: true, error.Message),
         _ => Fail(isRejected: false, error.Message),
     };
+
+    /// <summary>
+    /// Removes the receiver's reply if it repeats a part of the notification. That can be a job's error, which must not
+    /// reach the node's log.
+    /// </summary>
+    public Delivery WithoutEcho(string notification)
+    {
+        var replyStart = Error.IndexOf(". ", StringComparison.Ordinal) + 2;
+        var sent = Blanks().Replace(notification, " ");
+        for (var i = replyStart; replyStart > 1 && i + MinEchoChars <= Error.Length; i++)
+        {
+            if (sent.AsSpan().Contains(Error.AsSpan(i, MinEchoChars), StringComparison.Ordinal))
+            {
+                return this with { Error = $"{Error[..replyStart]}Its reply quotes the notification and is omitted." };
+            }
+        }
+
+        return this;
+    }
 
     private static Delivery Fail(bool isRejected, string error) => new(
         isRejected ? DeliveryStatus.Rejected : DeliveryStatus.RetryLater,

@@ -64,6 +64,7 @@ internal sealed class NotificationSender(NotificationChannels channels, SchedCli
             delivery = Delivery.FromException(e);
         }
 
+        delivery = delivery.WithoutEcho(message.Text);
         Failures.Record(channel, delivery);
         return delivery;
     }

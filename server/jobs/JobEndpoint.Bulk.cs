@@ -28,6 +28,11 @@ internal sealed partial class JobEndpoint
                 return await StartUndoOrDiscardAsync(ns, request, context);
             }
 
+            if (request.Erase is not null)
+            {
+                return await StartErasureAsync(ns, request, context);
+            }
+
             var action = ParseBulkAction(request);
             var filter = BulkFilter.ToJobFilter(action.Kind, request.Filter);
             filter.WithoutCommands |= !Caller.FromContext(context).Principal.HasRole(Role.Command, ns);
@@ -86,6 +91,7 @@ internal sealed partial class JobEndpoint
             response.Operations.Add(node.Host.Read(engine => engine.BulkOperations.ListInNamespace(ns)).Reverse()
                 .Select(change => ToMessage(change, epoch))
                 .TakeWhile(change => (bytes += change.CalculateSize()) < MaxBulkListResponseBytes));
+            await AddUnlistedTimeAsync(ns, response.Operations, epoch);
             return response;
         });
 
@@ -144,6 +150,28 @@ internal sealed partial class JobEndpoint
             : BulkOperationNotUndoable(cancellation);
     }
 
+    private async Task<BulkOperation> StartErasureAsync(
+        string ns, StartBulkOperationRequest request, ServerCallContext context)
+    {
+        var (caller, key) = (Caller.FromContext(context), request.Erase.Key);
+        ThrowIf((key.Length == 0 ? InvalidField("erase.key", "it is missing. Name the fairness key to erase.") : null)
+            | FieldValidator.ValidateKey("erase.key", key)
+            | (request.Filter?.CalculateSize() > 0
+                ? InvalidField("filter", "'erase' applies to everything that has its key. Remove the filter.")
+                : null));
+        var applied = await node.ProposeAsync(
+            caller,
+            new StartBulkOperation(
+                ns, request.Id, new BulkAction(BulkKind.Erase) { Key = key }, new BulkScope("", 0, IsFailedOnly: false),
+                new JobFilter { Key = key }.ToByteArray())
+            {
+                Restrictions = new() { LacksCommandRole = !caller.Principal.HasRole(Role.Command, ns) },
+            });
+        var code = applied.Result.Code;
+        ThrowIf(ApiErrors.FromResultCode(code, code == ResultCode.NamespaceNotFound ? ns : request.Id));
+        return await ReadBulkOperationAsync(ns, request.Id, context);
+    }
+
     private static BulkAction ParseBulkAction(StartBulkOperationRequest request)
     {
         switch (request.ChangeCase)
@@ -164,7 +192,8 @@ internal sealed partial class JobEndpoint
                 ThrowIf(FieldValidator.ValidateName("move.queue", request.Move.Queue));
                 return new BulkAction(BulkKind.Move, request.Move.Queue, IsForced: request.Move.Force);
             default:
-                throw InvalidField("change", "it is missing: choose requeue, cancel, delete, move, undo or discard.")
+                throw InvalidField(
+                    "change", "it is missing: choose requeue, cancel, delete, move, undo, discard or erase.")
                     .ToException();
         }
     }
@@ -173,9 +202,18 @@ internal sealed partial class JobEndpoint
     {
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var found = node.Host.Read(engine => FindBulkOperation(engine, ns, id));
-        return found is null
-            ? throw BulkOperationNotFound(id).ToException()
-            : ToMessage(found, epoch);
+        var message = found is null ? throw BulkOperationNotFound(id).ToException() : ToMessage(found, epoch);
+        await AddUnlistedTimeAsync(ns, [message], epoch);
+        return message;
+    }
+
+    private async Task AddUnlistedTimeAsync(string ns, IEnumerable<BulkOperation> operations, long epochUnixMs)
+    {
+        if (operations.Where(static each => each.Erase is not null).ToList() is [_, ..] erasures
+            && await EvictionGaps.FindUnlistedUntilAsync(node, ns) is { } untilMs)
+        {
+            erasures.ForEach(erasure => erasure.UnlistedUntil = Times.ToTimestamp(epochUnixMs, untilMs));
+        }
     }
 
     private BulkOperation ToMessage(BulkView change, long epochUnixMs)
@@ -186,7 +224,7 @@ internal sealed partial class JobEndpoint
         {
             Id = change.StartCommand.Id,
             Namespace = change.StartCommand.Namespace,
-            Filter = BulkFilter.ToJobFilter(change.StartCommand, node.Host),
+            Filter = BulkFilter.Show(change, node.Host),
             State = (V1.BulkState)change.State,
             Changed = change.ChangedJobCount,
             Rejected = rejections.Sum(static rejection => rejection.Count),
@@ -218,6 +256,11 @@ internal sealed partial class JobEndpoint
                 break;
             case BulkKind.Delete:
                 message.Delete = new BulkDelete();
+                break;
+            case BulkKind.Erase:
+                var (schedules, definitions, batches) = change.Erased;
+                message.Erase = new BulkErase { Key = action.Key };
+                message.Erased = new() { Schedules = schedules, OldDefinitions = definitions, Batches = batches };
                 break;
             case BulkKind.Move:
                 message.Move = new BulkMove { Queue = action.Queue, Force = action.IsForced };

@@ -60,8 +60,12 @@ internal sealed class ScheduleHistory(Replica node)
     public async Task<List<HistoricalChange>> ReadChangesAsync(long[] seqs)
     {
         var records = await node.RecordReader.ReadJobsAsync(seqs);
-        var before = await node.RecordReader.ReadJobsAsync(
-            [.. records.Select(static record => record.RecordedChange?.PreviousRevision ?? 0)]);
+
+        // The store may still have a revision that was erased or has expired.
+        var before = await node.RecordReader.ReadJobsAsync(node.Host.Read(engine => Array.ConvertAll(
+            records,
+            record => record.RecordedChange is { PreviousRevision: > 0 and var seq }
+                && engine.History.MustKeepJobRecord(seq) ? seq : 0)));
         var changes = new List<HistoricalChange>();
         for (var i = 0; i < records.Length; i++)
         {

@@ -86,6 +86,7 @@ internal static class GuaranteeChecker
         new("deletion", "operate/namespaces", "A queue or namespace", DeletionRule.LeavesNoJob),
         new("identity", "operate/namespaces", "A new namespace inherits nothing", DeletionRule.InheritsNothing),
         new("isolation", "operate/namespaces", "A namespace is rejected only", AcceptedWorkRules.Isolated),
+        new("erasure", "operate/erasure", "A complete erasure", ErasureRule.LeavesNothing),
     ];
 
     /// <summary>Checks a history that ends with the workload's final reads.</summary>

@@ -43,10 +43,10 @@ public sealed class ReferenceModel
         _cancels = new CancelRules(_state);
         _changes = new ChangeRules(_state);
         Undo = new UndoRules(_state, _cancels);
-        _bulk = new BulkRules(_state, _changes, _cancels, Undo);
+        _schedules = new ScheduleCommandRules(_state);
+        _bulk = new BulkRules(_state, _changes, _cancels, Undo, new ErasureRules(_state, _changes, _schedules));
         _batches = new BatchRules(_state, _bulk);
         _state.StartCancel = _bulk.Insist;
-        _schedules = new ScheduleCommandRules(_state);
         _records = new RecordRules(_state, store);
         _advances = new AdvanceRules(_state, _schedules, _bulk, _records);
         _rewinds = new RewindRules(_state);

@@ -23,7 +23,7 @@ internal sealed class WorkloadRunner : IDisposable
             Feature.SlowHandlers, Feature.Quotas, Feature.Deletions, Feature.KeySettings, Feature.SavedState,
             Feature.Dependencies, Feature.Suspensions, Feature.Families, Feature.ForcedMoves, Feature.StartOvers,
             Feature.Chains, Feature.PartialSettings, Feature.ContestedKeys, Feature.HeldLines, Feature.Signals,
-            Feature.LargeValues,
+            Feature.LargeValues, Feature.Erasures,
         ]),
     ];
 

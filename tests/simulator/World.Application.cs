@@ -56,6 +56,7 @@ internal sealed partial class World
             [
                 .. Options.Seed % 3 == 0 ? [Feature.Signals] : Array.Empty<Feature>(),
                 .. Options.Seed % 5 < 2 ? [Feature.LargeValues] : Array.Empty<Feature>(),
+                .. Options.Seed % 7 < 2 ? [Feature.Erasures] : Array.Empty<Feature>(),
             ],
             History = _history!,
             Time = process.Clock,

@@ -24,7 +24,8 @@ internal sealed class BulkProgress(CommandContext context)
         }
 
         return stop.IsCancellationRequested ? ExitCodes.Interrupted
-            : result.Rejected > 0 || result.State == BulkOperationState.Stopped ? ExitCodes.Rejected
+            : result.Rejected > 0 || result.State == BulkOperationState.Stopped || result.UnlistedUntil is not null
+                ? ExitCodes.Rejected
             : ExitCodes.Ok;
     }
 

@@ -13,6 +13,7 @@ internal static class BulkText
     {
         BulkOperationKind.Cancel => $"cancel {jobs}",
         BulkOperationKind.Delete => $"delete {jobs}",
+        BulkOperationKind.Erase => $"erase {jobs}",
         BulkOperationKind.Move => $"move {jobs} to queue '{queue}'",
         _ => $"run {jobs} again{(over is { } span ? $", spread over {DurationFormat.Of(span)}" : "")}",
     };
@@ -37,6 +38,21 @@ internal static class BulkText
         var changed = $"{Count(change.Changed, "job")}{total} {Result(change)}";
         output.WriteLine($"{start}{changed}, {Count(change.Rejected)} rejected.");
         Print(output, change.Rejections);
+        if (change.Kind == BulkOperationKind.Erase)
+        {
+            output.WriteLine(
+                $"Also erased: {Count(change.ErasedSchedules, "schedule")}, "
+                + $"{Count(change.ErasedOldDefinitions, "old schedule definition")}, and the follow-ups of "
+                + $"{Count(change.ErasedBatches)} {(change.ErasedBatches == 1 ? "batch" : "batches")}.");
+        }
+
+        if (change.UnlistedUntil is { } unlisted)
+        {
+            output.WriteLine(
+                $"Jobs that finished until {TimeText.Minute(unlisted)} are no longer listed, and may have been missed. "
+                + "They can be read by ID until their retention ends.");
+        }
+
         if (change.UndoUntil is { } until)
         {
             output.WriteLine(PlainText.Line(
@@ -71,6 +87,7 @@ internal static class BulkText
     {
         BulkOperationKind.Cancel => "cancelled",
         BulkOperationKind.Delete => "deleted",
+        BulkOperationKind.Erase => "erased",
         BulkOperationKind.Undo => "restored",
         BulkOperationKind.Discard => "can no longer be restored",
         BulkOperationKind.Move => $"moved to queue '{change.Queue}'",

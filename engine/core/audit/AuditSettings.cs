@@ -97,9 +97,12 @@ internal sealed class AuditSettings(
     [
         new("change", FormatEnum(
             operation.StartCommand.Change.IsCancel ? BulkKind.Cancel : operation.StartCommand.Change.Kind)),
-        operation.StartCommand.Change.HasCancellationId
-            ? new("of", operation.StartCommand.Change.CancellationId)
-            : new("to", operation.StartCommand.Change.Queue),
+        operation.StartCommand.Change switch
+        {
+            { HasCancellationId: true } change => new("of", change.CancellationId),
+            { Kind: BulkKind.Erase } change => new("key", change.Key),
+            var change => new("to", change.Queue),
+        },
         new("state", FormatEnum(operation.State)),
     ];
 

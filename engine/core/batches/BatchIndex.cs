@@ -24,6 +24,9 @@ internal sealed class BatchIndex(ApplyContext entry, WaitTable waits) : IDisposa
 
     public bool Contains(long number) => _existingBatchNumbers[number];
 
+    /// <summary>The number of the next batch of any namespace; 0 if there is none.</summary>
+    public long FindNextNumber(long after) => _existingBatchNumbers.Next(after);
+
     public BatchState? Find(long number) => _existingBatchNumbers[number] ? _batchesByNumber[number] : null;
 
     public BatchState? Find(uint ns, ReadOnlySpan<byte> name) =>

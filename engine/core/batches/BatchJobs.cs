@@ -26,6 +26,12 @@ internal sealed class BatchJobs(BatchIndex index) : IDisposable
             ? _ranges.GetReadOnly(slot)
             : default;
 
+    /// <summary>The next job of any batch, which may no longer exist; 0 if there is none.</summary>
+    public long FindNextJob(long afterSeq) => FindRange(afterSeq + 1).BatchNumber != 0 ? afterSeq + 1
+        : FindRangeIndexBefore(afterSeq + 1) + 1 is var slot && slot < _ranges.SlotCount
+            ? _ranges.GetReadOnly(slot).FirstRunSeq
+        : 0;
+
     /// <summary>Adds a job, which must be newer than all jobs added before.</summary>
     public void AddJob(BatchState batch, long seq, bool isFollowUp)
     {

@@ -184,6 +184,19 @@ internal sealed partial class BatchTable : IDisposable
         Index.Update(batch);
     }
 
+    /// <summary>Drops the follow-ups that were not yet submitted. Returns false if there were none.</summary>
+    public bool TryDropFollowUps(BatchState batch)
+    {
+        if (batch is { OnFinishFollowUp.Stage: FollowUpStage.None, OnSuccessFollowUp.Stage: FollowUpStage.None })
+        {
+            return false;
+        }
+
+        DropFollowUps(batch);
+        Index.Update(batch);
+        return true;
+    }
+
     /// <summary>Removes a batch's follow-up from the pending list. Returns false if it was not pending.</summary>
     public bool TryRemovePendingFollowUp(long number, FollowUpKind kind)
     {

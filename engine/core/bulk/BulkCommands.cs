@@ -31,10 +31,12 @@ public sealed record StartBulkOperation(
         Total = batch.LiveJobCount,
     };
 
-    public override int MinFeatureLevel =>
-        Change.Kind is BulkKind.StartOver or BulkKind.UndoableCancel or BulkKind.Undo or BulkKind.Discard
-            ? FeatureLevels.Version1
-            : FeatureLevels.Initial;
+    public override int MinFeatureLevel => Change.Kind switch
+    {
+        BulkKind.Erase => FeatureLevels.Version1Rc3,
+        BulkKind.StartOver or BulkKind.UndoableCancel or BulkKind.Undo or BulkKind.Discard => FeatureLevels.Version1,
+        _ => FeatureLevels.Initial,
+    };
 
     internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Start(this);
 
@@ -120,8 +122,11 @@ public sealed record BulkAction(BulkKind Kind, string Queue = "", long SpreadMs 
     /// <summary>For <see cref="BulkKind.Undo"/> and <see cref="BulkKind.Discard"/>: the cancellation's ID.</summary>
     public string CancellationId { get; init; } = "";
 
-    /// <summary>Whether this is a cancel or a delete.</summary>
-    public bool IsRemoval => IsCancel || Kind == BulkKind.Delete;
+    /// <summary>For <see cref="BulkKind.Erase"/>: the fairness key.</summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>Whether this is a cancel, a delete or an erasure.</summary>
+    public bool IsRemoval => IsCancel || Kind is BulkKind.Delete or BulkKind.Erase;
 
     internal bool MarksJobs => IsRemoval || Kind == BulkKind.Move;
 
@@ -152,6 +157,13 @@ public enum BulkKind : byte
 
     /// <summary>Ends the time in which an <see cref="UndoableCancel"/> can be undone. It has no steps.</summary>
     Discard = 8,
+
+    /// <summary>
+    /// Erases a fairness key. Its steps also name batches, schedule revisions and occurrences that have not started.
+    /// Each sweep is followed by another search, for what the erased jobs have created meanwhile. Only a search that
+    /// leaves no marks ends the operation.
+    /// </summary>
+    Erase = 9,
 }
 
 /// <summary>

@@ -56,6 +56,22 @@ internal sealed class BulkMarks(ApplyContext entry) : ISnapshotPart, IDisposable
         return true;
     }
 
+    /// <summary>
+    /// Removes and returns the marks that a sweep's step has passed over. The leader leaves out the jobs whose records
+    /// are gone or corrupt, and those that an erasure's caller may not change.
+    /// </summary>
+    public long[] UnmarkOmitted(uint ns, string id, BulkStep step)
+    {
+        var (omitted, lastSeq) = (new List<long>(), step.DeferredRunCount == 0 ? BulkStep.FindSeq(step.Cursor) : null);
+        while (omitted.Count < Limits.MaxRunsPerBulkStep && FindNext(ns, id) is > 0 and var seq && seq <= lastSeq)
+        {
+            Unmark(ns, id, seq);
+            omitted.Add(seq);
+        }
+
+        return [.. omitted];
+    }
+
     public void RemoveAll(uint ns, string id)
     {
         if (Find(ns, id) is not { } set)

@@ -17,6 +17,7 @@ internal sealed partial class BulkOperationHandler(
     BulkMarks marks,
     UndoTable undo,
     UndoHandler undoHandler,
+    ErasureHandler erasure,
     BulkSelection selection)
 {
     public Result Start(StartBulkOperation start)
@@ -106,10 +107,20 @@ internal sealed partial class BulkOperationHandler(
         var counts = new SortedDictionary<ResultCode, long>(
             operation.Rejections.ToDictionary(static each => each.Code, static each => each.Count));
         var endsSearch = !operation.IsSweeping && step.Cursor.IsEmpty && step.DeferredRunCount == 0;
-        MarkOrChangeJobs(operation, step, endsSearch, counts);
+        var (isErasure, erased) = (operation.StartCommand.Change.Kind == BulkKind.Erase, operation.Erased);
+        if (isErasure)
+        {
+            erased = erasure.MarkOrErase(operation, GetNamespace(operation).Number, step, counts);
+        }
+        else
+        {
+            MarkOrChangeJobs(operation, step, endsSearch, counts);
+        }
+
         counts.Remove(ResultCode.Done, out var changed);
-        var isSearchComplete = operation.IsSweeping || endsSearch;
         var hasMarks = marks.FindNext(GetNamespace(operation).Number, operation.StartCommand.Id) != 0;
+        var searchesAgain = isErasure && operation.IsSweeping && !hasMarks;
+        var isSearchComplete = (operation.IsSweeping || endsSearch) && !searchesAgain;
         operation = operation with
         {
             AppliedStepCount = step.Step,
@@ -117,6 +128,7 @@ internal sealed partial class BulkOperationHandler(
             SearchCursor = step.Cursor.ToArray(),
             DeferredRuns = step.Runs[^step.DeferredRunCount..],
             ChangedJobCount = operation.ChangedJobCount + changed,
+            Erased = erased,
             Rejections = [.. counts.Select(static count => new BulkRejection(count.Key, count.Value))],
         };
         bulk.UpdateProgress(operation);
@@ -149,7 +161,7 @@ internal sealed partial class BulkOperationHandler(
         else if (operation.IsSweeping)
         {
             Sweep();
-            DropUnreadMarks();
+            Array.ForEach(marks.UnmarkOmitted(ns, start.Id, step), _ => Count(ResultCode.JobNotFound));
         }
         else
         {
@@ -178,18 +190,6 @@ internal sealed partial class BulkOperationHandler(
             foreach (var seq in seqs.Where(seq => marks.Unmark(ns, start.Id, seq)))
             {
                 Count(selection.CheckMarked(operation, seq) is not ResultCode.Done and var code ? code : Change(seq));
-            }
-        }
-
-        // The leader leaves out the jobs whose records are gone or corrupt.
-        void DropUnreadMarks()
-        {
-            var lastSeq = step.DeferredRunCount == 0 ? BulkStep.FindSeq(step.Cursor) : null;
-            for (var left = Limits.MaxRunsPerBulkStep;
-                left > 0 && marks.FindNext(ns, start.Id) is > 0 and var seq && seq <= lastSeq; left--)
-            {
-                marks.Unmark(ns, start.Id, seq);
-                Count(ResultCode.JobNotFound);
             }
         }
     }

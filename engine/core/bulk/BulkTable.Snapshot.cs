@@ -12,9 +12,19 @@ internal sealed partial class BulkTable : ISnapshotPart
         fields.SerializeList(AllOperations, new BulkView(0, EmptyCommand), SerializeOperation, AddToIndexes);
     }
 
-    // Writes or reads one bulk operation. Do not reorder the arguments or initializers, because their order defines the
-    // serialized format.
-    private static BulkView SerializeOperation(ref SnapshotFields fields, BulkView operation) =>
+    private static BulkView SerializeOperation(ref SnapshotFields fields, BulkView operation)
+    {
+        var (common, erased) = (SerializeCommonFields(ref fields, operation), operation.Erased);
+        return common.StartCommand.Change.Kind != BulkKind.Erase ? common : common with
+        {
+            Erased = new ErasureCounts(
+                fields.Serialize(erased.Schedules), fields.Serialize(erased.OldDefinitions),
+                fields.Serialize(erased.Batches)),
+        };
+    }
+
+    // Do not reorder the arguments or initializers, because their order defines the serialized format.
+    private static BulkView SerializeCommonFields(ref SnapshotFields fields, BulkView operation) =>
         new(fields.Serialize(operation.Number), SerializeCommand(ref fields, operation.StartCommand))
         {
             State = fields.Serialize(operation.State),
@@ -55,6 +65,7 @@ internal sealed partial class BulkTable : ISnapshotPart
             kind, fields.Serialize(action.Queue), fields.Serialize(action.SpreadMs), fields.Serialize(action.IsForced))
         {
             CancellationId = kind is BulkKind.Undo or BulkKind.Discard ? fields.Serialize(action.CancellationId) : "",
+            Key = kind == BulkKind.Erase ? fields.Serialize(action.Key) : "",
         };
     }
 

@@ -31,6 +31,9 @@ public sealed record BulkView(long Number, StartBulkOperation StartCommand)
     /// <summary>For an undo: the jobs of its cancellation that stay cancelled, for each reason.</summary>
     public IReadOnlyList<UndoSkip> Skips { get; init; } = [];
 
+    /// <summary>For an erasure: what it has removed apart from jobs.</summary>
+    public ErasureCounts Erased { get; init; }
+
     public long StartedAtMs { get; init; }
 
     /// <summary>The caller that started the operation.</summary>
@@ -53,6 +56,12 @@ public sealed record BulkView(long Number, StartBulkOperation StartCommand)
 
 /// <summary>How many jobs were rejected for the same reason.</summary>
 public readonly record struct BulkRejection(ResultCode Code, long Count);
+
+/// <summary>What an erasure has removed apart from jobs.</summary>
+/// <param name="Schedules">The schedules that it has deleted, including backfills.</param>
+/// <param name="OldDefinitions">The replaced and deleted schedule definitions that had its key.</param>
+/// <param name="Batches">The batches whose follow-ups it has dropped.</param>
+public readonly record struct ErasureCounts(long Schedules, long OldDefinitions, long Batches);
 
 public enum BulkState : byte
 {

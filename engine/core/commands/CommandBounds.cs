@@ -141,8 +141,10 @@ internal static class CommandBounds
         && IsValidDuration(start.Change.SpreadMs)
         && Enum.IsDefined(start.Change.Kind)
         && start.Change.CancellationId.Length <= Limits.MaxJobIdChars
+        && start.Change.Key.Length <= Limits.MaxJobFilterBytes
         && (start.Scope.BatchNumber == 0
-            || start.Change.Kind is not (BulkKind.UndoableCancel or BulkKind.Undo or BulkKind.Discard));
+            || start.Change.Kind
+                is not (BulkKind.UndoableCancel or BulkKind.Undo or BulkKind.Discard or BulkKind.Erase));
 
     public static bool IsValid(SaveCommand save) =>
         save is { Number: >= 1, Step.Length: <= Limits.MaxNameChars, ResumeLimits.IsValid: true }

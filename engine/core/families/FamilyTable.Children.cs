@@ -60,6 +60,15 @@ internal sealed partial class FamilyTable
         }
     }
 
+    /// <summary>Removes the error that a child's row keeps for its parent. Does nothing for other jobs.</summary>
+    public void EraseError(long seq)
+    {
+        if (_childrenBySeq.TryGetValue(seq, out var child))
+        {
+            Replace(_groups[child.Group], child, child with { Error = default, FixedError = default });
+        }
+    }
+
     private IEnumerable<ChildRow> ListChildren(SortedSet<(long Group, int Index)> index, ChildGroupView group) =>
         index.GetViewBetween((group.Number, 0), (group.Number, int.MaxValue)).Select(key => _children[key]);
 

@@ -74,6 +74,19 @@ internal sealed partial class RunHistory
         return true;
     }
 
+    /// <summary>Drops the follow-ups of a finished job that the leader has yet to submit.</summary>
+    public void DropPendingFollowUps(long seq)
+    {
+        foreach (var pending in _pendingFollowUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0)).ToArray())
+        {
+            TryRemovePendingFollowUp(new FollowUp(seq, pending.Number, pending.Kind));
+            if (batches.FindByJob(seq) is { } batch)
+            {
+                batches.WithdrawExpectedJob(batch, isRejected: false);
+            }
+        }
+    }
+
     private void AddFollowUp(in OutcomeRecord outcome)
     {
         // A late ack may arrive after the namespace was deleted. The follow-up is then dropped.

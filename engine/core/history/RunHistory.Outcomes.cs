@@ -78,10 +78,10 @@ internal sealed partial class RunHistory
         });
     }
 
-    /// <summary>Deletes the result or error of a job that is past its retention, but pinned.</summary>
-    public void DeletePinnedJob(in OutcomeRecord outcome)
+    /// <summary>Deletes the result or error of a job that is past its retention, but pinned or in a batch.</summary>
+    public void DeleteReservedJob(in OutcomeRecord outcome)
     {
-        Invariant.Holds(pins.IsPinned(outcome.Seq));
+        Invariant.Holds(IsIdReserved(outcome.Seq));
         reads.Put(outcome with { IsDeleted = true, ResultOrError = default });
     }
 

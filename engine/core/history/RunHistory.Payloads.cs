@@ -48,6 +48,28 @@ internal sealed partial class RunHistory
 
     public bool HasDeadPayload(long seq) => seq is > 0 and <= Ticket.MaxSeq && _deadRunsWithPayload[seq];
 
+    /// <summary>
+    /// The next record that is kept for another reason than a finished job's retention; 0 if there is none. It may
+    /// also return a job of a batch that has expired.
+    /// </summary>
+    public long FindNextKeptRecord(long afterSeq)
+    {
+        var first = 0L;
+        foreach (var next in (ReadOnlySpan<long>)
+        [
+            runs.LiveSeqs.Next(afterSeq), _deadRunsWithPayload.Next(afterSeq), _pinnedJobRecordSeqs.Next(afterSeq),
+            batches.Index.FindNextNumber(afterSeq), batches.JobMembership.FindNextJob(afterSeq),
+            pins.FindNextPinned(afterSeq), undo.FindNextRetained(afterSeq).Seq,
+        ])
+        {
+            first = next > 0 && (first == 0 || next < first) ? next : first;
+        }
+
+        return first;
+    }
+
+    public bool IsRecordPinned(long seq) => seq is > 0 and <= Ticket.MaxSeq && _pinnedJobRecordSeqs[seq];
+
     public void PinRecord(long seq) => _pinnedJobRecordSeqs.Set(seq);
 
     public void UnpinRecord(long seq) => _pinnedJobRecordSeqs.Clear(seq);

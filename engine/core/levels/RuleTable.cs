@@ -131,5 +131,8 @@ public static class RuleTable
 
         /// <summary>Setting time back keeps the head of an ordered key before the key's other jobs.</summary>
         public bool KeepsKeyOrderInRewinds => rules >= Rules.Rc3;
+
+        /// <summary>A bulk step also reads schedules' records, and a job's body names its origins' keys.</summary>
+        public bool ErasesKeys => rules >= Rules.Rc3;
     }
 }

@@ -51,6 +51,9 @@ public sealed class HistoryQueries
     /// </summary>
     public bool MustKeepJobRecord(long seq) => _history.MustKeepJobRecord(seq);
 
+    /// <inheritdoc cref="RunHistory.FindNextKeptRecord"/>
+    public long FindNextKeptRecord(long afterSeq) => _history.FindNextKeptRecord(afterSeq);
+
     /// <inheritdoc cref="RunHistory.MustKeepOutcome"/>
     public bool MustKeepOutcome(long seq) => _history.MustKeepOutcome(seq);
 

@@ -88,6 +88,12 @@ internal sealed class RecordPrefetcher(
         for (var i = 0; i < step.Runs.Length; i++)
         {
             RequestChangedJob(i, step.Runs[i], needsOptions: true);
+
+            // An erasure also names schedule revisions, and occurrences that may start earlier in this entry.
+            if (entry.Rules.ErasesKeys && history.IsRecordPinned(step.Runs[i]) && !HasPayload(step.Runs[i]))
+            {
+                AddChargedRead(i, step.Runs[i], isError: false);
+            }
         }
     }
 

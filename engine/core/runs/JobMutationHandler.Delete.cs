@@ -28,7 +28,7 @@ internal sealed partial class JobMutationHandler
             }
             else
             {
-                history.DeletePinnedJob(lookup.GetReservedOutcome(seq));
+                history.DeleteReservedJob(lookup.GetReservedOutcome(seq));
             }
 
             undo.Withdraw(seq, UndoSkipReason.Deleted);
@@ -42,6 +42,32 @@ internal sealed partial class JobMutationHandler
 
         CancelWaitingJob(seq, isDeleted: true);
         return ResultCode.Done;
+    }
+
+    /// <summary>
+    /// Deletes a job even if it is leased, with its pending follow-up and the error that its parent's group keeps.
+    /// Returns <see cref="ResultCode.Duplicate"/> if it was already deleted.
+    /// </summary>
+    public ResultCode Erase(long seq)
+    {
+        var code = ResultCode.Done;
+        if (runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased)
+        {
+            transitions.CancelNow(slot, isDeleted: true);
+        }
+        else
+        {
+            code = !runs.LiveSeqs[seq] && lookup.GetReservedOutcome(seq).IsDeleted ? ResultCode.Duplicate : Delete(seq);
+        }
+
+        if (code != ResultCode.InvalidState)
+        {
+            history.DropPendingFollowUps(seq);
+            scheduleRuns.RecordFinishedBatches();
+            families.EraseError(seq);
+        }
+
+        return code;
     }
 
     private void DeleteFinishedJob(in OutcomeRecord outcome)

@@ -188,6 +188,13 @@ internal sealed partial class RunLookup(
         return job;
     }
 
+    /// <summary>A prefetched schedule revision that is in use or can be restored; null for other records.</summary>
+    public JobRecord? FindRevision(long seq) =>
+        history.IsRecordPinned(seq) && TryGetJob(seq, out var record)
+        && record.RecordedChange is { Kind: ScheduleChangeKind.Put }
+            ? record
+            : null;
+
     /// <summary>The live run of a job record. Its state is None if the run is not live.</summary>
     public RunView GetView(in JobRecord job)
     {

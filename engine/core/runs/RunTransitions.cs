@@ -268,10 +268,10 @@ internal sealed partial class RunTransitions(
     /// <summary>
     /// Cancels a run immediately. If it is leased, its worker is notified that the lease was revoked.
     /// </summary>
-    public void CancelNow(int slot)
+    public void CancelNow(int slot, bool isDeleted = false)
     {
         RevokeIfLeased(slot);
-        FinishRun(slot, RunState.Cancelled, default);
+        FinishRun(slot, RunState.Cancelled, default, isDeleted: isDeleted);
     }
 
     private void RevokeIfLeased(int slot)

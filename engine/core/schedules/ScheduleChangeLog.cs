@@ -81,6 +81,21 @@ internal sealed class ScheduleChangeLog(
         }
     }
 
+    /// <summary>Removes the change that replaced or deleted a revision, and its schedule's earlier changes.</summary>
+    public void RemoveRevision(long name, long revision)
+    {
+        var slot = _newestSlotByName.TryGetSlot(name, out var newest) ? newest : -1;
+        while (slot >= 0 && _rows.GetReadOnly(slot).ReplacedRevision != revision)
+        {
+            slot = _rows.GetReadOnly(slot).PreviousSlotOfSchedule;
+        }
+
+        if (slot >= 0)
+        {
+            RemoveWithPredecessors(slot);
+        }
+    }
+
     /// <summary>Returns the sequence numbers of a schedule's changes and of the revisions they replaced.</summary>
     public SortedSet<long> ListChangeSeqs(long name)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Sched.Wheel;
 
 namespace Sched.Engine;
 
@@ -10,9 +11,10 @@ namespace Sched.Engine;
 /// A holder's pins are released in groups. A group is a wait's number, and so is never used again.
 /// <see cref="FamilyTable"/> keeps the pins of children itself, and only counts them here.
 /// </remarks>
-internal sealed class PinTable(ApplyContext entry, QueueTable queues, UndoTable undo) : ISnapshotPart
+internal sealed class PinTable(ApplyContext entry, QueueTable queues, UndoTable undo) : ISnapshotPart, IDisposable
 {
     private readonly SortedDictionary<long, int> _pinCountBySeq = [];
+    private readonly SeqBits _pinnedSeqs = new();
 
     // Immutable, so that a snapshot copies neither of them.
     private ImmutableSortedSet<(long Holder, long Group, long Seq, uint Namespace)> _pins = [];
@@ -25,6 +27,9 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues, UndoTable 
     public bool HasLeftoverWork => !_releasedGroups.IsEmpty;
 
     public bool IsPinned(long seq) => _pinCountBySeq.ContainsKey(seq);
+
+    /// <summary>The next pinned job of any namespace; 0 if there is none.</summary>
+    public long FindNextPinned(long afterSeq) => _pinnedSeqs.Next(afterSeq);
 
     /// <summary>Pins a job, which must be live or still have its records. Repeating a pin changes nothing.</summary>
     public void Add(long holder, long group, uint ns, long seq)
@@ -46,6 +51,11 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues, UndoTable 
         if ((_pinCountBySeq[seq] = old + delta) == 0)
         {
             _pinCountBySeq.Remove(seq);
+            _pinnedSeqs.Clear(seq);
+        }
+        else if (old == 0)
+        {
+            _pinnedSeqs.Set(seq);
         }
 
         queues.GetNamespace(ns).ResumeBytes += (Math.Sign(old + delta) - Math.Sign(old)) * Limits.MaxInlineResultBytes;
@@ -95,6 +105,8 @@ internal sealed class PinTable(ApplyContext entry, QueueTable queues, UndoTable 
             static (ref fields, released) => (fields.Serialize(released.Holder), fields.Serialize(released.Group)),
             released => _releasedGroups = _releasedGroups.Add(released));
     }
+
+    public void Dispose() => _pinnedSeqs.Dispose();
 
     // Returns the pin's index, or -1. No pin has the sequence number 0, so the search ends before the group.
     private int FindFirstPin(long holder, long group)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Sched.Engine;
 using Sched.V1;
@@ -85,6 +86,21 @@ internal static class ChildRequests
         }
 
         return inherited;
+    }
+
+    /// <summary>Returns a child with its <see cref="OriginKeys"/>.</summary>
+    /// <param name="child">The child's spec.</param>
+    /// <param name="parent">The parent's spec; null below feature level 3.</param>
+    public static Engine.JobSpec AddOriginKeys(Engine.JobSpec child, Engine.JobSpec? parent)
+    {
+        if (parent is not { } origin || OriginKeys.Inherit(in origin, child.Key.Span) is not [_, ..] keys)
+        {
+            return child;
+        }
+
+        var body = new ArrayBufferWriter<byte>();
+        (JobBody.Read(child.Body) with { OriginKeys = keys }).Write(body);
+        return child with { Body = body.WrittenMemory };
     }
 
     private static ApiError? ValidateGroupName(string name) => FieldValidator.ValidateId("name", name);

@@ -91,9 +91,11 @@ internal sealed class ChildSubmitter(
             | (ExplainInheritedHeaders(fields[i], i) ?? Children[i].Error ?? ValidateDueTime(Children.Specs[i])));
         var ids = node.Host.Read(engine => Positions.ConvertAll(
             i => engine.Families.CreateChildId(parent.Seq, request.Name, firstIndex + i)));
+        var origin = node.Host.Read(static engine => engine.Rules.ErasesKeys) ? record.Spec : (Engine.JobSpec?)null;
         Positions.ForEach(i => Children.Specs[i] = Children.Specs[i] with
         {
             Id = ids[i],
+            Spec = ChildRequests.AddOriginKeys(Children.Specs[i].Spec, origin),
             Child = new ChildRef(parent.Lease, request.Name, firstIndex + i)
             {
                 HasCommand = JobRequestConverter.HasShellCommand(jobs[i]),

@@ -37,6 +37,19 @@ internal static class BulkFilter
                 Batch = host.Read(engine => engine.Batches.Find(operation.Scope.BatchNumber))?.Name ?? "/",
             };
 
+    /// <summary>
+    /// The filter as clients see it. If its key has since been erased, it shows only that key, because its labels and
+    /// search texts may be the key's data.
+    /// </summary>
+    public static JobFilter Show(BulkView operation, EngineHost host)
+    {
+        var filter = ToJobFilter(operation.StartCommand, host);
+        var isErased = filter.Key.Length > 0
+            && host.Read(engine => engine.BulkOperations.ListInNamespace(operation.StartCommand.Namespace))
+                .Any(later => later.Number > operation.Number && later.StartCommand.Change.Key == filter.Key);
+        return isErased ? new JobFilter { Key = filter.Key } : filter;
+    }
+
     /// <summary>Removes the states that the operation does not apply to. At least one state must remain.</summary>
     public static JobFilter RestrictToChangeableStates(BulkKind kind, JobFilter filter)
     {

@@ -10,8 +10,12 @@ internal static class BulkRejections
 
     public static V1.BulkRejection[] Describe(BulkView operation) => Order(
     [
-        .. operation.Rejections.Select(rejection =>
-            operation.StartCommand.Change.Kind == BulkKind.Undo ? DescribeStop(rejection) : Describe(rejection)),
+        .. operation.Rejections.Select(rejection => operation.StartCommand.Change.Kind switch
+        {
+            BulkKind.Undo => DescribeStop(rejection),
+            BulkKind.Erase => DescribeUnerased(rejection),
+            _ => Describe(rejection),
+        }),
         .. operation.Skips.Select(Describe),
     ]);
 
@@ -42,6 +46,20 @@ internal static class BulkRejections
             _ => throw new ArgumentOutOfRangeException(nameof(skip), skip.Reason, "Unknown reason."),
         };
         return new V1.BulkRejection { Reason = reason, Count = skip.Count, Message = why };
+    }
+
+    private static V1.BulkRejection DescribeUnerased(Engine.BulkRejection rejection)
+    {
+        var message = Describe(rejection);
+        message.Message = rejection.Code switch
+        {
+            ResultCode.InvalidState => "These jobs are children whose results a parent that was not erased still "
+                + "needs. Repeat the erasure once that parent has succeeded, or was cancelled or deleted.",
+            ResultCode.CommandRoleRequired => "These jobs, schedules or batches run a command or lead to one. Repeat "
+                + "the erasure with the role 'command'.",
+            _ => message.Message,
+        };
+        return message;
     }
 
     private static V1.BulkRejection DescribeStop(Engine.BulkRejection rejection)

@@ -7,12 +7,14 @@ namespace Sched.Server.Jobs;
 /// <summary>Finds the next jobs for a bulk operation.</summary>
 internal sealed class BulkSearch(Replica node) : IBulkStepSource
 {
-    // The maximum total size of the jobs in one step. It is limited because the engine is blocked while it reads their
-    // records.
-    private const int MaxBytesPerStep = 4 << 20;
+    /// <summary>
+    /// The maximum total size of the jobs in one step. It is limited because the engine is blocked while it reads their
+    /// records.
+    /// </summary>
+    public const int MaxBytesPerStep = 4 << 20;
 
-    // A sweep can exceed MaxBytesPerStep by this many jobs.
-    private const int JobsPerRead = 32;
+    /// <summary>A sweep can exceed <see cref="MaxBytesPerStep"/> by this many jobs.</summary>
+    public const int JobsPerRead = 32;
 
     // How often an undo waits at corrupt records before it starts to skip their jobs.
     private const int MaxCorruptionWaits = 30;
@@ -31,8 +33,13 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
 
     public Task<BulkStep> NextAsync(BulkView change) =>
         change.StartCommand.Change.Kind == BulkKind.Undo ? ListUndoStepAsync(change)
+        : change.StartCommand.Change.Kind == BulkKind.Erase ? new ErasureSteps(node, change, MaxJobsPerStep).NextAsync()
         : change.IsSweeping ? ListSweepStepAsync(change)
         : SearchAsync(change);
+
+    /// <summary>Whether a search that began at this timestamp may continue in the same step.</summary>
+    public static bool HasTimeLeft(TimeProvider time, long startedAt, bool hasMatches) =>
+        time.GetElapsedTime(startedAt) < (hasMatches ? TimeLimitAfterFirstMatch : StepTimeLimit);
 
     // The records are read here, so that the step can leave out those that are corrupt, which would stop the nodes.
     private async Task<BulkStep> ListSweepStepAsync(BulkView change)
@@ -140,7 +147,7 @@ internal sealed class BulkSearch(Replica node) : IBulkStepSource
         var bytes = 0;
         for (var startedAt = node.Time.GetTimestamp();
             runs.Count < MaxJobsPerStep && bytes < MaxBytesPerStep && search.ResumeCursor is not null
-                && node.Time.GetElapsedTime(startedAt) < (runs.Count > 0 ? TimeLimitAfterFirstMatch : StepTimeLimit);)
+                && HasTimeLeft(node.Time, startedAt, hasMatches: runs.Count > 0);)
         {
             foreach (var job in await search.FindNextMatchesAsync(MaxJobsPerStep - runs.Count))
             {

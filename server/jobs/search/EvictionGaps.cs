@@ -49,6 +49,22 @@ internal sealed class EvictionGaps(Replica node, JobCondition condition)
         }
     }
 
+    /// <summary>
+    /// Returns the time until which a namespace may have retained jobs that no list has; null if it has none.
+    /// </summary>
+    public static async Task<long?> FindUnlistedUntilAsync(Replica node, string ns)
+    {
+        var (last, condition) = node.Host.Read(
+            engine => (engine.History.LastUnlistedOutcome, JobCondition.FromFilter(null, ns, engine)));
+        var gaps = new EvictionGaps(node, condition);
+        if (last > 0)
+        {
+            await gaps.NoteMissingPageAsync(OutcomePage.GetPageNumber(last));
+        }
+
+        return gaps.EvictedUntilMs;
+    }
+
     private bool IsWithinRetention(uint queue, RunState state, long finishedMs) => node.Host.Read(engine =>
         engine.Clock.NowMs - finishedMs
             < engine.Queues.GetView(queue).Retention.GetRetentionHours(state) * RetentionPolicy.HourMs);

@@ -161,7 +161,8 @@ internal sealed class Observations
     // A bulk operation keeps its ID when it is repeated, and ignores jobs that are submitted after its start.
     private void NoteChangesOfMany()
     {
-        foreach (var starts in CallsOf<StartBulkOperationRequest>().GroupBy(static each => each.Request.Id))
+        foreach (var starts in CallsOf<StartBulkOperationRequest>().Where(static each => each.Request.Erase is null)
+            .GroupBy(static each => each.Request.Id))
         {
             var ((request, first), last) = (starts.First(), starts.Last().Call);
             var (group, change) = (request.Filter.Labels[Labels.Group], JobChange.Of(request, first));

@@ -33,7 +33,7 @@ internal sealed class Application
             // Half of the seeds have all four of these, or all but one.
             Feature.SavedState or Feature.Dependencies or Feature.Suspensions or Feature.Families =>
                 seed % 4 >= 2 && seed / 4 % 5 != feature - Feature.KeySettings,
-            Feature.Signals or Feature.LargeValues => false,
+            Feature.Signals or Feature.LargeValues or Feature.Erasures => false,
             Feature.Quotas => OneIn(seed % 4 >= 2 ? 2 : 5),
             _ => OneIn(2),
         });

@@ -11,7 +11,7 @@ internal sealed class DeletionActor(Application app, JobGenerator generator)
     /// <summary>Starts the names of those queues and namespaces.</summary>
     public const string Prefix = "scratch-";
 
-    /// <summary>The namespace that a request concerns, if this actor created it.</summary>
+    /// <summary>The namespace of a request, if this actor or <see cref="ErasureActor"/> created it.</summary>
     public static string? ScratchNamespaceOf(IMessage request) => request switch
     {
         PutNamespaceRequest put => put.Name,
@@ -19,6 +19,10 @@ internal sealed class DeletionActor(Application app, JobGenerator generator)
         SubmitJobsRequest submit => submit.Namespace,
         GetJobRequest get => get.Namespace,
         ListAuditRequest list => list.Namespace,
+        PutSchedulesRequest put => put.Namespace,
+        ListScheduleChangesRequest list => list.Namespace,
+        StartBulkOperationRequest start => start.Namespace,
+        GetBulkOperationRequest get => get.Namespace,
         _ => "",
     } is var name && name.StartsWith(Prefix, StringComparison.Ordinal) ? name : null;
 

@@ -75,4 +75,7 @@ internal enum Feature
 
     /// <summary>Payloads, results and the values of steps and signals have up to 250 KB.</summary>
     LargeValues,
+
+    /// <summary>A key is erased. Only the simulator has this.</summary>
+    Erasures,
 }

@@ -77,6 +77,7 @@ internal sealed class Workload
             RunAsync(Feature.ContestedKeys, new OrderActor(_app, _generator).ContestKeysAsync),
             RunAsync(Feature.HeldLines, new OrderActor(_app, _generator).HoldLineAsync),
             RunAsync(Feature.Signals, new SignalActor(_app, _generator).RunAsync),
+            RunAsync(Feature.Erasures, new ErasureActor(_app, _generator).RunAsync),
         ]);
         _pings = null;
 

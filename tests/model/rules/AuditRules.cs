@@ -135,7 +135,8 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
     private string OfQueue(string space, string name) =>
         state.Namespaces.GetValueOrDefault(space)?.Queues.GetValueOrDefault(name) is { } queue
             ? $"{OfKey(space, name, "")} {queue.Limits} {_rules.GetValueOrDefault((space, name), NoRules)} "
-                + $"{queue.Order.Ordering} {string.Join(',', queue.Declared.Keys.Order())} {queue.MaxHandlerPauseMs}"
+                + $"{queue.Order.Ordering} {string.Join(',', queue.Declared.Keys.Order())} {queue.MaxHandlerPauseMs} "
+                + $"{queue.History}"
             : "none";
 
     // The log shows the remaining length of a pause in whole seconds, so a smaller change is not audited.

@@ -6,7 +6,8 @@ namespace Sched.Tests.Model;
 /// Rules for bulk operations: each step acts like the single-job commands, but skips runs that were submitted or failed
 /// after the operation started. From level 3, a removal or move changes no run until it has marked them all.
 /// </summary>
-internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRules cancels, UndoRules undo)
+internal sealed class BulkRules(
+    ModelState state, ChangeRules changes, CancelRules cancels, UndoRules undo, ErasureRules erasure)
 {
     private readonly List<ModelBulk> _changes = [];
     private long _last;
@@ -164,6 +165,12 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
             return;
         }
 
+        if (bulk.Start.Change.Kind == BulkKind.Erase)
+        {
+            CheckErasureStep(bulk, step, deferred.Length, result, effects);
+            return;
+        }
+
         var cancellation = bulk.Start.Change.Kind == BulkKind.UndoableCancel
             ? undo.NoteCancelStep(bulk.Number, bulk.Start)
             : null;
@@ -197,6 +204,32 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
             End(bulk);
             _changes.RemoveAll(change => change == bulk && change.Start.Scope.BatchNumber != 0);
         }
+    }
+
+    // A search follows each sweep, and only a search that leaves no marks ends the erasure.
+    private void CheckErasureStep(ModelBulk bulk, BulkStep step, int deferred, Result result, EffectsReader effects)
+    {
+        var (marks, seqs, changed) = (MarksOf(bulk), step.Runs[..^deferred], 0);
+        if (bulk.IsSweeping)
+        {
+            var space = state.Namespaces[bulk.Start.Namespace];
+            changed = seqs.Count(seq => marks.Remove(seq) && erasure.Erase(space, seq, effects));
+            if (deferred == 0 && step.Cursor.Length == sizeof(long))
+            {
+                marks.RemoveWhere(seq => seq <= BitConverter.ToInt64(step.Cursor.Span));
+            }
+
+            bulk.IsSweeping = marks.Count > 0;
+        }
+        else
+        {
+            marks.UnionWith(seqs.Where(seq => seq > 0 && seq <= state.LastSeq));
+            var isLast = step.Cursor.IsEmpty && deferred == 0;
+            bulk.IsSweeping = isLast && marks.Count > 0;
+            End(isLast && marks.Count == 0 ? bulk : null);
+        }
+
+        Expect.Number(result.ReturnValue, changed, "The number of erased runs");
     }
 
     private SortedSet<long> MarksOf(ModelBulk bulk)

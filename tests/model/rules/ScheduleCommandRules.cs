@@ -360,6 +360,10 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         }
     }
 
+    /// <summary>Deletes a schedule for an erasure.</summary>
+    public void Delete(ModelSchedule schedule) =>
+        Change(schedule, new ChangeSchedules(schedule.Namespace, [], ScheduleChange.Delete));
+
     private ResultCode Change(ModelSchedule schedule, ChangeSchedules command)
     {
         var change = command.Change;

@@ -33,6 +33,18 @@ internal sealed class ModelChanges
         }
     }
 
+    /// <summary>The revisions that the changes have replaced or deleted.</summary>
+    public IEnumerable<long> EndedRevisions => _all.Select(static change => change.Ended).Where(static seq => seq > 0);
+
+    /// <summary>Removes the change that ended a revision, and the earlier changes of its schedule.</summary>
+    public void RemoveRevision(ModelNamespace space, long revision)
+    {
+        if (_all.Find(change => change.Space == space && change.Ended == revision) is { } last)
+        {
+            _all.RemoveAll(change => change.Space == space && change.Of == last.Of && change.Seq <= last.Seq);
+        }
+    }
+
     public void Forget(long nowMs) => _all.RemoveAll(change => nowMs - change.AtMs >= Kept.TotalMilliseconds);
 
     /// <summary>

@@ -58,6 +58,12 @@ internal sealed class ModelGroup(long number, ModelRun parent, RunChildren reque
         }
     }
 
+    public void EraseError(ModelRun child)
+    {
+        child.FinalDetail = default;
+        FixedOutcomes = [.. FixedOutcomes.Select(each => each.Seq == child.Seq ? each with { Error = default } : each)];
+    }
+
     public override string ToString() => $"group {Number} of run {Parent.Seq} ({Stage}, step {StepNumber})";
 
     // The generated errors are ASCII, so any cut is between characters.

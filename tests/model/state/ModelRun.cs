@@ -159,6 +159,9 @@ internal sealed class ModelRun
     /// <summary>The group of a child, until that group is dropped.</summary>
     public ModelGroup? Group { get; set; }
 
+    /// <summary>Whether an erasure has deleted the run, and so dropped its follow-ups.</summary>
+    public bool IsErased { get; set; }
+
     public bool HasChildren { get; set; }
 
     /// <summary>The last lease since the run's progress that ended because the cluster rejected children.</summary>

@@ -87,7 +87,7 @@ internal sealed partial class ModelState
         ReportStatus(batch);
     }
 
-    private void DropFollowUps(ModelBatch batch)
+    public void DropFollowUps(ModelBatch batch)
     {
         batch.Wants.Clear();
         Owed.Remove((batch.Number, FollowUpKind.OnBatchEnd));

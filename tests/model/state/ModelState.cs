@@ -112,9 +112,10 @@ internal sealed partial class ModelState
         || NewlyOwed.Any(owed => IsStillOwed(owed.Run, owed.Kind) && isOf(owed.Run.Queue));
 
     /// <summary>Whether the run is still in the state that triggers this kind of follow-up.</summary>
-    public static bool IsStillOwed(ModelRun run, FollowUpKind kind) => kind == FollowUpKind.OnSuccess
-        ? run.State == RunState.Succeeded
-        : run.State is RunState.Dead or RunState.Unknown;
+    public static bool IsStillOwed(ModelRun run, FollowUpKind kind) => !run.IsErased
+        && (kind == FollowUpKind.OnSuccess
+            ? run.State == RunState.Succeeded
+            : run.State is RunState.Dead or RunState.Unknown);
 
     /// <summary>
     /// The attempt records that this log entry changed, either because a lease ended without finishing its run or

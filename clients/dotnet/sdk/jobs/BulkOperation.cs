@@ -36,6 +36,21 @@ public sealed class BulkOperation(V1.BulkOperation message)
     /// <summary>Why jobs could not be changed, the most frequent reason first.</summary>
     public IReadOnlyList<BulkRejection> Rejections { get; } = [.. message.Rejections.Select(ToRejection)];
 
+    /// <summary>For an erasure: the number of schedules that were deleted so far, including backfills.</summary>
+    public long ErasedSchedules => Proto.Erased?.Schedules ?? 0;
+
+    /// <summary>For an erasure: the number of replaced or deleted schedule definitions removed so far.</summary>
+    public long ErasedOldDefinitions => Proto.Erased?.OldDefinitions ?? 0;
+
+    /// <summary>For an erasure: the number of batches whose follow-ups were dropped so far.</summary>
+    public long ErasedBatches => Proto.Erased?.Batches ?? 0;
+
+    /// <summary>
+    /// For an erasure: jobs that finished until this time may have been missed, because the cluster no longer lists
+    /// them. They can be read by ID until their retention ends. Null if there can be no such jobs.
+    /// </summary>
+    public DateTimeOffset? UnlistedUntil => Messages.ToTime(Proto.UnlistedUntil);
+
     /// <summary>For an undo or a discard: the ID of the cancel. Otherwise empty.</summary>
     public string UndoneId => Proto.Undo?.Operation ?? Proto.Discard?.Operation ?? "";
 
@@ -88,6 +103,9 @@ public enum BulkOperationKind
 
     /// <summary>Gives up the undo of a <see cref="Cancel"/>, to free the byte quota.</summary>
     Discard = 6,
+
+    /// <summary>Erases a fairness key, which is the <see cref="JobFilter.Key"/> of the operation's filter.</summary>
+    Erase = 7,
 }
 
 /// <summary>The state of a <see cref="BulkOperation"/>.</summary>

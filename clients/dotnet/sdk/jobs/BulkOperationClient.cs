@@ -132,6 +132,26 @@ public sealed class BulkOperationClient
         StartAsync(
             new V1.StartBulkOperationRequest { Delete = new V1.BulkDelete() }, filter, id, cancellationToken);
 
+    /// <summary>
+    /// Erases a fairness key for good: its jobs in every state, their descendants and follow-ups whatever their key,
+    /// its schedules with their old definitions, and the follow-ups of its batches. Running jobs lose their leases. The
+    /// erasure is complete if <see cref="WaitAsync"/> returns it as <see cref="BulkOperationState.Done"/> and without
+    /// <see cref="BulkOperation.Rejections"/> and <see cref="BulkOperation.UnlistedUntil"/>. Jobs that you submit after
+    /// its start are not affected.
+    /// </summary>
+    /// <param name="key">The fairness key.</param>
+    /// <param name="id">The operation's ID, 1 to 128 characters. Default: a new UUID.</param>
+    /// <param name="cancellationToken">Cancels the request. The operation may still start.</param>
+    /// <exception cref="SchedException">
+    /// <see cref="ErrorReasons.FeatureNotEnabled"/>: the cluster is below feature level 3.
+    /// </exception>
+    public Task<BulkOperation> EraseAsync(string key, string? id = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        var request = new V1.StartBulkOperationRequest { Erase = new V1.BulkErase { Key = key } };
+        return StartAsync(request, new JobFilter(), id, cancellationToken);
+    }
+
     /// <summary>Moves all matching waiting jobs to another queue; see <see cref="SchedClient.MoveAsync"/>.</summary>
     /// <param name="filter">Selects the jobs. At least one condition must be set.</param>
     /// <param name="queue">The queue to move them to.</param>

@@ -55,7 +55,9 @@ public sealed class CommandLayoutTests
                 || (command is SubmitJobs submit && submit.Jobs.Any(
                     job => job.Dependencies is not null || job.Child is not null || !job.Spec.After.IsEmpty))
                 || (command is AckRuns ack && ack.Items.Any(item => item.AckType >= AckType.KeyRateLimited));
-            var level = CommandLayouts.Of(command).Tag > MaxRc2Tag ? FeatureLevels.Version1Rc3
+            var isNewest = CommandLayouts.Of(command).Tag > MaxRc2Tag
+                || command is StartBulkOperation { Change.Kind: BulkKind.Erase };
+            var level = isNewest ? FeatureLevels.Version1Rc3
                 : isNew ? FeatureLevels.Version1
                 : FeatureLevels.Initial;
             Assert.Equal(level, command.MinFeatureLevel);

@@ -429,7 +429,11 @@ public static class FormatGenerators
             from over in Long from force in Bool from states in UInt from filter in Bytes
             select (Command)new StartBulkOperation(
                 space, id,
-                new BulkAction(kind, queue, over, force) { CancellationId = kind >= BulkKind.Undo ? space : "" },
+                new BulkAction(kind, queue, over, force)
+                {
+                    CancellationId = kind is BulkKind.Undo or BulkKind.Discard ? space : "",
+                    Key = kind == BulkKind.Erase ? id : "",
+                },
                 new BulkScope(queue, (ushort)states, force, over), filter)
             {
                 Total = over,

@@ -47,6 +47,7 @@ internal static class BulkLayouts
             fields.Serialize(change.IsForced))
         {
             CancellationId = kind is BulkKind.Undo or BulkKind.Discard ? fields.Serialize(change.CancellationId) : "",
+            Key = kind == BulkKind.Erase ? fields.Serialize(change.Key) : "",
         };
     }
 }

@@ -58,6 +58,7 @@ internal static partial class Messages
         V1.BulkOperation.ChangeOneofCase.Move => BulkOperationKind.Move,
         V1.BulkOperation.ChangeOneofCase.Undo => BulkOperationKind.Undo,
         V1.BulkOperation.ChangeOneofCase.Discard => BulkOperationKind.Discard,
+        V1.BulkOperation.ChangeOneofCase.Erase => BulkOperationKind.Erase,
         _ => BulkOperationKind.Requeue,
     };
 

@@ -61,6 +61,7 @@ internal sealed class RandomList(int seed, Action<ModelCheckedEngine>? observe =
         var undos = seed >= FirstSeedWithUndos ? new UndoCommands(new Random(seed + 4), _engine.Model) : null;
         var removals = new RemovalCommands(new Random(seed + 5), _engine.Model);
         var retries = new RetriedCalls(new Random(seed + 6));
+        var erasures = new ErasureCommands(new Random(seed + 7), _engine.Model);
         var commandsLeft = new Random(seed).Next(300, 1_000);
         _engine.FeatureLevel = generator.FeatureLevel;
         Apply(0, generator.Bootstrap());
@@ -73,7 +74,8 @@ internal sealed class RandomList(int seed, Action<ModelCheckedEngine>? observe =
             commandsLeft -= commands.Length;
             var canUndo = undos is not null && generator.FeatureLevel >= FeatureLevels.Version1;
             commands = canUndo ? undos!.Vary(commands) : commands;
-            Apply(clockMs, generator.FeatureLevel >= 3 ? retries.Vary(removals.Vary(commands)) : commands);
+            Apply(
+                clockMs, generator.FeatureLevel >= 3 ? retries.Vary(erasures.Vary(removals.Vary(commands))) : commands);
         }
     }
 

@@ -1,0 +1,103 @@
+using System.Text;
+using Sched.Engine;
+using Sched.Server.Membership;
+using Sched.Wire.Format;
+
+namespace Sched.Server.Jobs;
+
+/// <summary>Decides which records an erasure removes. It caches the ancestors that it reads, for one step.</summary>
+internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
+{
+    // Children and follow-ups can form a chain of any length.
+    private const int MaxAncestorsRead = 64;
+
+    private readonly byte[] _key = Encoding.UTF8.GetBytes(erasure.StartCommand.Change.Key);
+    private readonly long _keyHash = OriginKeys.Hash(Encoding.UTF8.GetBytes(erasure.StartCommand.Change.Key));
+    private readonly Dictionary<string, (long Seq, bool IsMatch)> _originsById = [];
+
+    /// <summary>Whether the erasure applies to a job, a batch or a schedule revision.</summary>
+    public async ValueTask<bool> MatchesAsync(JobRecord record)
+    {
+        if (record.Seq == 0 || record.NamespaceId != ns || record is { RecordedChange: { }, ScheduleTemplate: null })
+        {
+            return false;
+        }
+
+        return node.Host.Read(engine => engine.Batches.Find(record.Seq)) is { BelongsToScheduleRun: false } batch
+            ? IsOld(record.Seq) && await MatchesBatchAsync(record.Spec, batch)
+            : await MatchesJobAsync(record, MaxAncestorsRead);
+    }
+
+    /// <summary>Whether the erasure's caller lacks the role to remove a record.</summary>
+    public bool IsForbidden(JobRecord record) => erasure.StartCommand.Restrictions.LacksCommandRole
+        && (ShellJobDetector.HasCommand(record.Spec)
+            || node.Host.Read(engine => engine.Batches.CanRunStartCommandJob(record.Seq)));
+
+    private static string? FindHeader(in JobBody body, string name) =>
+        Array.Find(body.Headers, header => header.Key == name).Value;
+
+    private bool IsOld(long seq) => seq <= erasure.LastRunSeqAtStart;
+
+    private bool HasKey(in JobSpec spec) => spec.Key.Span.SequenceEqual(_key);
+
+    // A batch's follow-up without a key of its own gets the key of the batch's first job.
+    private async ValueTask<bool> MatchesBatchAsync(JobSpec templates, BatchView batch)
+    {
+        JobSpec[] followUps =
+        [
+            .. new[] { templates.OnSuccess, templates.OnDead }.Where(static bytes => !bytes.IsEmpty)
+                .Select(static bytes => FollowUpTemplate.Read(bytes).Job),
+        ];
+        return followUps.Any(followUp => HasKey(in followUp))
+            || (batch.FirstJobSeq > 0 && followUps.Any(static followUp => followUp.Key.IsEmpty)
+                && await node.RecordReader.ReadJobsAsync([batch.FirstJobSeq]) is [{ Seq: > 0 } first]
+                && await MatchesJobAsync(first, MaxAncestorsRead));
+    }
+
+    // A job from before feature level 3 has no origin keys, so its ancestors are read as far as they are retained. They
+    // also tell whether erased work has created a job that is newer than the erasure.
+    private async ValueTask<bool> MatchesJobAsync(JobRecord job, int readsLeft)
+    {
+        var body = JobBody.Read(job.Spec.Body);
+        var isOfKey = HasKey(job.Spec) || body.OriginKeys.Contains(_keyHash);
+        if (isOfKey && IsOld(job.Seq))
+        {
+            return true;
+        }
+
+        if ((body.Lineage?.ParentId ?? FindHeader(in body, "sched-parent")) is { } originId)
+        {
+            var origin = readsLeft > 0 ? await MatchOriginAsync(originId, readsLeft - 1) : default;
+            return origin.Seq > 0 && origin.Seq < job.Seq ? origin.IsMatch : isOfKey;
+        }
+
+        return isOfKey && (job.Occurrence is { } occurrence
+            ? IsOld(occurrence.ScheduleId)
+            : FindHeader(in body, "sched-batch") is { } name
+                && IsOld(node.Host.Read(engine => engine.Batches.Find(ns, name))?.Number ?? 0));
+    }
+
+    private async ValueTask<(long Seq, bool IsMatch)> MatchOriginAsync(string id, int readsLeft)
+    {
+        if (!_originsById.TryGetValue(id, out var origin))
+        {
+            var record = await FindOriginAsync(id);
+            _originsById[id] = origin = (record.Seq, record.Seq > 0 && await MatchesJobAsync(record, readsLeft));
+        }
+
+        return origin;
+    }
+
+    // An erasure does not end on a node with a corrupt record, so it can do without this one for now.
+    private async Task<JobRecord> FindOriginAsync(string id)
+    {
+        try
+        {
+            return await new JobLookup(node).FindRecordAsync(erasure.StartCommand.Namespace, id);
+        }
+        catch (CorruptRecordException)
+        {
+            return default;
+        }
+    }
+}
