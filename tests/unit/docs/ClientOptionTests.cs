@@ -56,7 +56,7 @@ public sealed partial class ClientOptionTests
             // The .NET worker has a stream, through which it prefetches jobs and learns of cancellations.
             NotInDotNet = "heartbeat_interval",
             OnlyDotNet = "prefetch prefetch_bytes strict_queue_order shutdown_grace ignore_isolation reads_saved_state "
-                + "json name version observer logger",
+                + "json encode_errors name version observer logger",
         },
 
         // The other clients have slots for each queue anyway.

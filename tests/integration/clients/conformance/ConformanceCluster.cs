@@ -66,7 +66,7 @@ public sealed class ConformanceCluster : IAsyncLifetime
     }
 
     /// <summary>Returns a client whose timeout covers the cluster's startup.</summary>
-    internal static SchedClient ClientOf(ScheddCluster cluster, IPayloadCodec? codec = null) => new(new SchedClientOptions
+    internal static SchedClient ClientOf(ScheddCluster cluster, IPayloadCodec? codec = null) => new(new()
     {
         Codec = codec,
         Endpoints = [.. cluster.Nodes.Select(static node => $"http://{node.Address}")],

@@ -102,8 +102,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         var rpc = new RpcPathRecorder();
         AsyncUnaryCall<TResponse> Start(CallInvoker invoker, CallOptions call) => start(invoker.Intercept(rpc), call);
 
-        var backoff = new Backoff(random);
-        var begun = _time.GetTimestamp();
+        var (backoff, begun) = (new Backoff(random), _time.GetTimestamp());
         var isRejected = options.ConnectTimeout is not null;
         var resets = 0;
         SchedException? failure = null;

@@ -9,8 +9,8 @@ namespace Sched.Sdk.Internal;
 
 /// <summary>
 /// Computes what the cluster compares a group's children by. All clients compute the same bytes, so that a parent can
-/// resume in another language. See docs/reference/state-machine.md#comparing-children. With a secret salt, the hashes do
-/// not let anyone test a guess of a payload.
+/// resume in another language. See docs/reference/state-machine.md#comparing-children. With a secret salt, the hashes
+/// do not let anyone test a guess of a payload.
 /// </summary>
 internal static class GroupIdentity
 {
