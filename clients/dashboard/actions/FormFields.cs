@@ -1,10 +1,13 @@
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Extensions.Primitives;
 
 namespace Sched.Dashboard;
 
 /// <summary>
-/// The values and validation errors of a form's fields. Before the form is submitted the fields hold the object's
-/// current values; afterwards they hold what the user entered.
+/// The values and validation errors of a form's fields. A field holds the object's current value unless the user has
+/// edited it, so a save keeps what others have changed since the form was opened. If both have changed a field, it gets
+/// an error with the other value, and the reopened form can replace that value.
 /// </summary>
 /// <param name="sent">The form fields or query parameters.</param>
 public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> sent)
@@ -12,18 +15,22 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     /// <summary>The field name of the submit button, present in every submission.</summary>
     private const string Button = "do";
 
-    /// <summary>Starts the name of a hidden field with the text that a field had when the form was opened.</summary>
+    /// <summary>Starts the name of a hidden field with the hash of a field's text when the form was opened.</summary>
     private const string OriginalPrefix = "was-";
 
     // Normalizes line endings, because HTML forms send "\r\n".
     private readonly Dictionary<string, string> _sent = sent.ToDictionary(
         static field => field.Key,
-        static field => field.Value.ToString().ReplaceLineEndings("\n"),
+        static field => field.Value.ToString().Replace("\r\n", "\n", StringComparison.Ordinal),
         StringComparer.Ordinal);
 
     private readonly Dictionary<string, string> _texts = [];
     private readonly Dictionary<string, string> _wrong = [];
     private readonly Dictionary<string, string> _originals = [];
+    private readonly HashSet<string> _changed = [];
+
+    // The parts of an edited value. They keep their submitted texts, even those that the user has not touched.
+    private readonly HashSet<string> _joined = [];
 
     /// <summary>False if the form has not been submitted yet.</summary>
     public bool IsSent => _sent.ContainsKey(Button);
@@ -34,7 +41,7 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     public IEnumerable<(string Name, string Value)> Sent =>
         _sent.Where(static each => each.Key != "namespace").Select(static each => (each.Key, each.Value));
 
-    /// <summary>The hidden fields that <see cref="IsChanged"/> needs in a submission.</summary>
+    /// <summary>The hidden fields that tell the user's edits from other changes. Render them in the form.</summary>
     public IEnumerable<(string Name, string Value)> Originals =>
         _originals.Select(static each => (OriginalPrefix + each.Key, each.Value));
 
@@ -43,8 +50,13 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     /// <summary>A field's validation error; empty if it is valid.</summary>
     public string WrongIn(string name) => _wrong.GetValueOrDefault(name, "");
 
-    /// <summary>Whether the user has edited a field that was read, even if its value has changed meanwhile.</summary>
-    public bool IsChanged(string name) => _texts[name] != _originals[name];
+    /// <summary>Whether the user has edited a field that was read, and it differs from the current value.</summary>
+    public bool IsChanged(string name) => _changed.Contains(name);
+
+    /// <summary>Whether a field's submitted text differs from the text that the form was opened with.</summary>
+    public bool IsEdited(string name) =>
+        _sent.TryGetValue(OriginalPrefix + name, out var original) && _sent.TryGetValue(name, out var typed)
+        && Hash(typed) != original;
 
     public void Reject(string name, string whatToDo) => _wrong.TryAdd(name, whatToDo);
 
@@ -62,11 +74,18 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
         string whatToDo = "")
     {
         var text = textOf(present);
-        var typed = IsSent || _sent.ContainsKey(name) ? _sent.GetValueOrDefault(name, "").Trim() : text;
-        (_texts[name], _originals[name]) = (typed, _sent.GetValueOrDefault(OriginalPrefix + name, text));
-        if (typed == text.Trim())
+        (_texts[name], _originals[name]) = (text, Hash(text));
+        var original = _joined.Contains(name) ? _originals[name] : GetOriginal(name);
+        if (FindTyped(name) is not { } typed || Hash(typed) == original || Hash(typed) == _originals[name])
         {
             return present;
+        }
+
+        _texts[name] = typed;
+        _changed.Add(name);
+        if (original != _originals[name])
+        {
+            RejectConflict(name, text);
         }
 
         var (isCorrect, value) = read(typed);
@@ -82,6 +101,40 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     /// <summary>Reads a free-text field.</summary>
     public string Text(string name, string present) =>
         Read(name, present, static text => text, static text => (true, text));
+
+    /// <summary>Reads text of several lines as it was typed. It keeps the current text's kind of line ends.</summary>
+    public string Lines(string name, string present)
+    {
+        Text(name, present);
+        if (!IsChanged(name))
+        {
+            return present;
+        }
+
+        var typed = _texts[name] = _sent.GetValueOrDefault(name, "");
+        var crlfCount = present.AsSpan().Count("\r\n");
+        return crlfCount > 0 && crlfCount == present.AsSpan().Count('\n')
+            ? typed.Replace("\n", "\r\n", StringComparison.Ordinal)
+            : typed;
+    }
+
+    /// <summary>Reads one value from several fields. Editing any of them counts as editing all.</summary>
+    /// <param name="parts">The fields. The first one shows the errors.</param>
+    /// <param name="present">The current value.</param>
+    /// <param name="read">Reads the fields, and combines them.</param>
+    public string ReadJoined(string[] parts, string present, Func<string> read)
+    {
+        var (name, isEdited) = ($"all-{parts[0]}", parts.Any(IsEdited));
+        _joined.UnionWith(isEdited ? parts : []);
+        _originals[name] = Hash(present);
+        var value = read();
+        if (isEdited && value != present && GetOriginal(name) != _originals[name])
+        {
+            RejectConflict(parts[0], present);
+        }
+
+        return value;
+    }
 
     /// <summary>Reads an optional value; an empty field means none.</summary>
     public T? Optional<T>(string name, T? present, Func<T?, string> textOf, Func<string, T?> read, string whatToDo) =>
@@ -106,4 +159,21 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
         where T : struct, Enum =>
         Read(name, present, static each => $"{each}", text =>
             text.Length == 0 ? (true, present) : (Enum.TryParse<T>(text, out var value), value));
+
+    // A browser changes line ends. A hash keeps the preview's URL short, because that has all fields.
+    private static string Hash(string text) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n").Trim())), 0, 8);
+
+    private string GetOriginal(string name) => _sent.GetValueOrDefault(OriginalPrefix + name, _originals[name]);
+
+    // Returns null for a field that the form did not have. Without hidden originals, a missing field counts as empty.
+    private string? FindTyped(string name) => _sent.GetValueOrDefault(name)?.Trim()
+        ?? (IsSent && !_sent.Keys.Any(static key => key.StartsWith(OriginalPrefix, StringComparison.Ordinal))
+            ? ""
+            : null);
+
+    private void RejectConflict(string name, string other) => Reject(
+        name,
+        $"Someone else has {(other.Length == 0 ? "cleared this" : $"changed this to '{other}'")} since you opened the "
+            + "form. Save again to replace that with your value.");
 }

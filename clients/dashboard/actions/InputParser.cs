@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Sched.Sdk;
 
 namespace Sched.Dashboard;
@@ -6,7 +7,7 @@ namespace Sched.Dashboard;
 /// <summary>
 /// Parses durations and rates from form input: <c>90s</c>, <c>1h30m</c>, <c>2 hours</c>, <c>50/s</c>.
 /// </summary>
-public static class InputParser
+public static partial class InputParser
 {
     /// <summary>Parses a duration; null if invalid.</summary>
     public static TimeSpan? Span(string text) => DurationFormat.TryParse(text, out var span) ? span : null;
@@ -21,9 +22,10 @@ public static class InputParser
             ? new RateLimit { Count = jobs, Period = span }
             : null;
 
-    /// <summary>Parses an integer; null if invalid.</summary>
+    /// <summary>Parses an integer; null if invalid. A comma can only separate thousands, so 0,5 is not 5.</summary>
     public static int? Number(string text) =>
-        int.TryParse(text.Trim(), NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out var number)
+        WholeNumber().IsMatch(text.Trim())
+        && int.TryParse(text.Trim(), NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 
@@ -32,4 +34,7 @@ public static class InputParser
         var period = DurationFormat.Of(rate?.Period);
         return rate is null ? "" : $"{rate.Count}/{(period is "1s" or "1m" or "1h" or "1d" ? period[1..] : period)}";
     }
+
+    [GeneratedRegex(@"^(\d+|[1-9]\d{0,2}(,\d{3})+)\z")]
+    private static partial Regex WholeNumber();
 }

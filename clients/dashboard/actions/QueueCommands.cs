@@ -60,7 +60,7 @@ internal static class QueueCommands
         }
 
         await view.Client.Admin.PutQueueAsync(name, form.Result);
-        return view.Links.Queue(name);
+        return FlashMessage.At(view.Links.Queue(name), "save", name);
     }
 
     public static async Task<QueueInfo> FindAsync(PageContext view, string name) =>

@@ -8,7 +8,7 @@ public sealed class QueueForm
     private const string RateForms = "Enter a number of jobs and a period, such as 50/s, 5/m or 1/10m.";
 
     private static readonly string[] Rare =
-        ["burst", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging", "handlerpause"];
+        ["burst", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging", "handlerpause", "ordering"];
 
     // The edited settings. The put resets them, and then sets those that have a value.
     private readonly List<string> _changed = [];

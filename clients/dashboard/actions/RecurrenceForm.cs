@@ -42,6 +42,13 @@ public static partial class RecurrenceForm
     public static string Read(FormFields fields, string present, DateOnly today)
     {
         ArgumentNullException.ThrowIfNull(fields);
+        return fields.ReadJoined(
+            ["when", "often", "place", "weekday", "date", "from", "at"], present,
+            () => ReadParts(fields, present, today));
+    }
+
+    private static string ReadParts(FormFields fields, string present, DateOnly today)
+    {
         var known = WeeksForm().Match(present) is { Success: true } weeks ? weeks : DaysForm().Match(present);
         var kind = fields.Text("often", KindOf(known, present));
         var place = fields.Text("place", PartOf(known, "place", "1"));

@@ -63,6 +63,11 @@ internal static class ScheduleCommands
                 return FlashMessage.At(view.Links.Schedule(saved.Name), "save", saved.Name, saved.Change);
             }
         }
+        catch (SchedException e) when (e.Reason == ErrorReasons.EtagMismatch && !form.IsNew)
+        {
+            // Another change has come between the read and the put. Apply the user's edits to that one.
+            return await SaveAsync(view, sent);
+        }
         catch (SchedException e) when (e.Fields.Count > 0 || e.Reason is ErrorReasons.EtagMismatch
             or ErrorReasons.QueueNotFound or ErrorReasons.CalendarNotFound)
         {

@@ -34,7 +34,6 @@ public sealed class ScheduleForm
         Result = present with
         {
             Name = IsNew ? fields.Text("name", "") : present.Name,
-            Etag = fields.Text("etag", present.Etag),
             Times = times with
             {
                 TimeZone = fields.Text("time_zone", times.TimeZone),
@@ -51,13 +50,8 @@ public sealed class ScheduleForm
             {
                 Type = fields.Text("type", job.Type),
                 Queue = fields.Text("queue", job.Queue),
-                Payload = CanShowInput
-                    ? fields.Read("input", job.Payload, TextOf, static text => (true, Encoding.UTF8.GetBytes(text)))
-                    : job.Payload,
-                Retry = fields.Number("attempts", job.Retry?.MaxAttempts, FieldRanges.RetryPolicy.MaxAttempts)
-                    is not { } attempts ? null
-                    : attempts == job.Retry?.MaxAttempts ? job.Retry
-                    : (job.Retry ?? new RetryPolicy()) with { MaxAttempts = attempts },
+                Payload = ReadPayload(job.Payload),
+                Retry = ReadRetry(job.Retry),
             },
             Policy = rules with
             {
@@ -79,9 +73,6 @@ public sealed class ScheduleForm
 
     public bool IsNew => Present.Name.Length == 0;
 
-    /// <summary>True if the schedule was changed after the form had been opened.</summary>
-    public bool IsStale => Fields.IsSent && !IsNew && Result.Etag != Present.Etag;
-
     /// <summary>Whether the job's payload can be edited: it is not too long, binary or encoded.</summary>
     public bool CanShowInput => Present.Job.Payload.Length <= InputCharsMax
         && !EncodedValue.IsEncoded(Present.Job.Payload.Span)
@@ -99,4 +90,35 @@ public sealed class ScheduleForm
         (int.TryParse(text, CultureInfo.InvariantCulture, out var day) || text.Length == 0, day);
 
     internal static string TextOf(ReadOnlyMemory<byte> payload) => Encoding.UTF8.GetString(payload.Span);
+
+    private ReadOnlyMemory<byte> ReadPayload(ReadOnlyMemory<byte> present)
+    {
+        if (!CanShowInput && Fields.IsEdited("input"))
+        {
+            Fields.Reject(
+                ScheduleFormErrors.Other,
+                "Someone else has set a payload that this form cannot edit. Save again to keep it, and drop yours.");
+        }
+
+        return CanShowInput && Fields.Lines("input", TextOf(present)) is var text && Fields.IsChanged("input")
+            ? Encoding.UTF8.GetBytes(text)
+            : present;
+    }
+
+    // The form shows only the attempts. The other retry settings stay.
+    private RetryPolicy? ReadRetry(RetryPolicy? present)
+    {
+        var attempts =
+            Fields.Number("attempts", ScheduleProperties.MaxAttemptsOf(present), FieldRanges.RetryPolicy.MaxAttempts);
+        return !Fields.IsChanged("attempts") ? present
+            : attempts is { } count ? (present ?? new RetryPolicy()) with { MaxAttempts = count }
+            : present is null or { Backoff: null, BackoffMax: null, Delays: [], MaxAge: null } ? null
+            : new RetryPolicy
+            {
+                Backoff = present.Backoff,
+                BackoffMax = present.BackoffMax,
+                Delays = present.Delays,
+                MaxAge = present.MaxAge,
+            };
+    }
 }

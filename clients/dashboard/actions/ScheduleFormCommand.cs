@@ -35,7 +35,9 @@ internal static class ScheduleFormCommand
         AddIf("--type", job.Type, present.Job.Type);
         AddIf("--queue", job.Queue, present.Job.Queue);
         AddIf("--payload", TextOf(job.Payload), TextOf(present.Job.Payload));
-        AddIf("--max-attempts", $"{job.Retry?.MaxAttempts}", $"{present.Job.Retry?.MaxAttempts}");
+        AddIf(
+            "--max-attempts", $"{ScheduleProperties.MaxAttemptsOf(job.Retry)}",
+            $"{ScheduleProperties.MaxAttemptsOf(present.Job.Retry)}");
         AddIf("--misfire", WordOf(rules.Misfire), WordOf(present.Policy.Misfire));
         AddIf("--overlap", WordOf(rules.Overlap), WordOf(present.Policy.Overlap));
         AddIf("--late-after", DurationFormat.Of(rules.LateAfter), DurationFormat.Of(present.Policy.LateAfter));

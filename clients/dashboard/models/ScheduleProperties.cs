@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Sched.Sdk;
 
 namespace Sched.Dashboard;
@@ -13,6 +14,11 @@ public static class ScheduleProperties
     /// <summary>Whether the schedule has times that can be missed or backfilled.</summary>
     public static bool HasFixedTimes(ScheduleRequest schedule) => schedule.Times is { FixedDelay: null, Manual: false };
 
+    /// <summary>The attempts that a policy sets; null if it leaves them to the queue.</summary>
+    /// <remarks>An unset value reads as the default, but differs from a policy that sets the default.</remarks>
+    public static int? MaxAttemptsOf(RetryPolicy? retry) =>
+        retry is not null && retry == retry with { MaxAttempts = retry.MaxAttempts } ? retry.MaxAttempts : null;
+
     public static IEnumerable<(string Name, string Text)> Of(ScheduleRequest schedule)
     {
         var (times, rules, job) = (schedule.Times, schedule.Policy, schedule.Job);
@@ -25,12 +31,12 @@ public static class ScheduleProperties
         yield return ("Runs", $"{job.Type} in {(job.Queue.Length == 0 ? "default" : job.Queue)}");
         if (!job.Payload.IsEmpty)
         {
-            yield return ("Payload", UserText.Short(UserText.Readable(job.Payload)));
+            yield return ("Payload", Describe(job.Payload));
         }
 
-        if (job.Retry is { } retry)
+        if (MaxAttemptsOf(job.Retry) is { } attempts)
         {
-            yield return ("Max attempts", NumberText.Count(retry.MaxAttempts));
+            yield return ("Max attempts", NumberText.Count(attempts));
         }
 
         if (HasFixedTimes(schedule))
@@ -82,6 +88,12 @@ public static class ScheduleProperties
             yield return ("Labels", string.Join(", ", labels.Select(static label => $"{label.Key}={label.Value}")));
         }
     }
+
+    // The checksum makes a diff show a change in the part that is cut off.
+    private static string Describe(ReadOnlyMemory<byte> payload) =>
+        UserText.Short(UserText.Readable(payload)) is var text && text.EndsWith('…')
+            ? $"{text} (checksum {Convert.ToHexStringLower(SHA256.HashData(payload.Span), 0, 4)})"
+            : text;
 
     private static IEnumerable<(string Name, string Text)> ExceptionsOf(ScheduleTimes times)
     {

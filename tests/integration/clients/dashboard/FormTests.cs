@@ -85,7 +85,7 @@ public sealed class FormTests(DashboardNode node) : IClassFixture<DashboardNode>
         var old = (await node.Client.Schedules.GetAsync("full", Stop)).Request;
         (string, string)[] typed =
         [
-            ("do", "save"), ("etag", old.Etag), ("when", "30 3 * * *"), ("time_zone", "Europe/Berlin"),
+            ("do", "save"), ("when", "30 3 * * *"), ("time_zone", "Europe/Berlin"),
             ("type", "backup"),
             ("queue", "db"), ("missed", "Latest"), ("overlap", "Skip"), ("late", "2h"), ("jitter", ""),
             ("except", "2031-12-24"), ("attempts", "5"),
@@ -100,15 +100,6 @@ public sealed class FormTests(DashboardNode node) : IClassFixture<DashboardNode>
             Etag = "",
             Times = changed.Times with { Cron = [] },
         });
-
-        // The schedule was changed after the form was opened, so submitting the stale form must not overwrite that
-        // change.
-        typed[2] = ("when", "30 4 * * *");
-        var next = await node.PressAsync("/edit/full", typed);
-        Assert.Contains(
-            "The schedule has changed since", DashboardNode.TextOf(await node.ReadAsync(next)),
-            StringComparison.Ordinal);
-        Assert.Equal(changed.Etag, (await node.Client.Schedules.GetAsync("full", Stop)).Etag);
     }
 
     [Theory]
@@ -125,7 +116,6 @@ public sealed class FormTests(DashboardNode node) : IClassFixture<DashboardNode>
         var fields = new Dictionary<string, string>
         {
             ["do"] = "save",
-            ["etag"] = "none",
             ["name"] = "wrong",
             ["when"] = "@daily",
             ["time_zone"] = "UTC",

@@ -33,5 +33,8 @@ public sealed class InputParserTests
     [InlineData("50")]
     [InlineData("s/50")]
     [InlineData("50/s/s")]
+    [InlineData("0,5/s")]
+    [InlineData("1,5/s")]
+    [InlineData("0,500/s")]
     public void Invalid_rates_are_rejected(string typed) => Assert.Null(InputParser.Rate(typed));
 }
