@@ -61,10 +61,15 @@ internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environm
             "--weight", "N",
             $"The key's share of starts relative to other keys, {FieldRanges.KeyLimits.Weight}. Default: 1.",
             FieldRanges.KeyLimits.Weight);
+        var unset = CheckedOption.Choices<Action<KeyLimits>>(
+            "--unset", "SETTING", "Return one setting to its default. Can be repeated.",
+            ("max-concurrency", static limits => limits.MaxConcurrency = 0),
+            ("rate", static limits => limits.Rate = null),
+            ("weight", static limits => limits.Weight = 0));
         return NewForKey(
-            new Command("set", "Gives a key its own limits and weight. Replaces the key's whole override.")
+            new Command("set", "Gives a key its own limits and weight. Settings that you omit stay as they are.")
             {
-                concurrency, rate, burst, weight,
+                concurrency, rate, burst, weight, unset,
             },
             async (context, queue, key, stop) =>
             {
@@ -76,28 +81,49 @@ internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environm
                         : null,
                     Weight = context.Parsed.GetValue(weight) ?? 0,
                 };
-                if (limits is { MaxConcurrency: 0, Rate: null, Weight: 0 })
+                var resets = context.Parsed.GetValue(unset) ?? [];
+                if (IsEmpty(limits) && resets.Length == 0)
                 {
                     throw new UsageException(
                         "Specify --max-concurrency, --rate or --weight. To remove an override, use 'key unset'.");
                 }
 
-                var request = new PutKeyOverrideRequest
-                {
-                    Namespace = context.RequestedNamespace,
-                    Queue = queue,
-                    Key = key,
-                    Limits = limits,
-                };
-                await ChangeAsync(context, context.Queues.PutKeyOverrideAsync(request, cancellationToken: stop));
+                var merged = await ReadOverrideAsync(context, queue, key, stop);
+                Array.ForEach(resets, reset => reset(merged));
+                merged.Rate = limits.Rate is null ? merged.Rate : null; // A new rate also replaces the burst.
+                merged.MergeFrom(limits);
+                await (IsEmpty(merged)
+                    ? RemoveOverrideAsync(context, queue, key, stop)
+                    : ChangeAsync(context, context.Queues.PutKeyOverrideAsync(
+                        new() { Namespace = context.RequestedNamespace, Queue = queue, Key = key, Limits = merged },
+                        cancellationToken: stop)));
             });
     }
 
-    private Command NewUnset() => NewForKey(
-        new Command("unset", "Removes a key's override, so that the queue's per-key limits apply."),
-        static (context, queue, key, stop) => ChangeAsync(context, context.Queues.DeleteKeyOverrideAsync(
+    private static bool IsEmpty(KeyLimits limits) => limits is { MaxConcurrency: 0, Rate: null, Weight: 0 };
+
+    private static async Task<KeyLimits> ReadOverrideAsync(
+        CommandContext context, string queue, string key, CancellationToken stop)
+    {
+        var request = new GetKeyRequest { Namespace = context.RequestedNamespace, Queue = queue, Key = key };
+        try
+        {
+            return (await context.CallAsync(context.Queues.GetKeyAsync(request, cancellationToken: stop))).Override
+                ?? new KeyLimits();
+        }
+        catch (Sdk.SchedException error) when (error.Reason == Sdk.ErrorReasons.QueueNotFound)
+        {
+            return new KeyLimits(); // The put creates the queue.
+        }
+    }
+
+    private static Task RemoveOverrideAsync(CommandContext context, string queue, string key, CancellationToken stop) =>
+        ChangeAsync(context, context.Queues.DeleteKeyOverrideAsync(
             new DeleteKeyOverrideRequest { Namespace = context.RequestedNamespace, Queue = queue, Key = key },
-            cancellationToken: stop)));
+            cancellationToken: stop));
+
+    private Command NewUnset() => NewForKey(
+        new Command("unset", "Removes a key's override, so that the queue's per-key limits apply."), RemoveOverrideAsync);
 
     private Command NewPause()
     {

@@ -28,6 +28,17 @@ public sealed class KeyCommandTests
         Assert.Equal("acme", (await SendAsync<DeleteKeyOverrideRequest>("key unset sync acme")).Key);
     }
 
+    [Fact]
+    public async Task Set_keeps_the_settings_that_it_omits_unless_they_are_unset()
+    {
+        var kept = await SendAsync<PutKeyOverrideRequest>("key set sync acme --max-concurrency 3");
+        var unset = await SendAsync<PutKeyOverrideRequest>("key set sync acme --max-concurrency 3 --unset weight");
+
+        Assert.Equal(new KeyLimits { MaxConcurrency = 3, Weight = 5 }, kept.Limits);
+        Assert.Equal(new KeyLimits { MaxConcurrency = 3 }, unset.Limits);
+        Assert.Equal("acme", (await SendAsync<DeleteKeyOverrideRequest>("key set sync acme --unset weight")).Key);
+    }
+
     [Theory]
     [InlineData("key set sync acme")]
     [InlineData("key set sync acme --weight 101")]
