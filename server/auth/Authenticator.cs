@@ -139,11 +139,22 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
             : null;
     }
 
+    // A new leader may not have applied the token's entry until it serves.
+    private async Task<Principal?> FindTokenAsLeaderAsync(byte[] hash, HttpContext http)
+    {
+        await route.FindServingLeaderAsync(http.RequestAborted);
+        return node.IsLeading ? tokens.FindPrincipal(hash) : throw route.CreateNoLeaderError().ToException();
+    }
+
     // Asks the leader about an unknown token, which may be so new that this node has not applied its entry yet.
     private async Task<Principal?> FindTokenOnLeaderAsync(byte[] hash, HttpContext http)
     {
-        if (route.IsLocalLeader
-            || !failures.IsBelowFailureLimit(CallerHeaders.GetNetworkKey(http.Connection.RemoteIpAddress)))
+        if (route.IsLocalLeader)
+        {
+            return await FindTokenAsLeaderAsync(hash, http);
+        }
+
+        if (!failures.IsBelowFailureLimit(CallerHeaders.GetNetworkKey(http.Connection.RemoteIpAddress)))
         {
             return null;
         }
@@ -151,7 +162,9 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
         var leader = await route.WaitForLeaderAsync(http.RequestAborted);
         if (leader is not var (link, _))
         {
-            return route.IsLocalLeader ? tokens.FindPrincipal(hash) : throw route.CreateNoLeaderError().ToException();
+            return route.IsLocalLeader
+                ? await FindTokenAsLeaderAsync(hash, http)
+                : throw route.CreateNoLeaderError().ToException();
         }
 
         using var timeout = new CallTimeout(LeaderLookupTimeout, node.Time, http.RequestAborted);

@@ -18,7 +18,7 @@ internal sealed class ForwardedRequestHandler(
 
     public FindTokenResponse FindToken(FindTokenRequest request)
     {
-        ApiErrors.ThrowIf(route.IsLocalLeader ? null : route.CreateNoLeaderError());
+        ApiErrors.ThrowIf(node.IsLeading ? null : route.CreateNoLeaderError());
         var principal = tokens.FindPrincipal(request.Hash.Span);
         if (principal is null)
         {

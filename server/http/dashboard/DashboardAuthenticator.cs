@@ -22,6 +22,13 @@ internal sealed class DashboardAuthenticator(Replica node, TokenLookup tokens, I
     private string GetLoginCookieName(HttpRequest request) =>
         PrefixCookieName(request, $"sched-{node.Host.Read(static engine => engine.ClusterId):N}"[..14]);
 
+    /// <summary>
+    /// Whether the request may have a login that this node cannot find yet, because it does not know the cluster's ID.
+    /// </summary>
+    public bool MayHaveUnreadLogin(HttpRequest request) =>
+        request.Cookies.Any(static cookie => ApiTokenSecret.ParseAndHash($"Bearer {cookie.Value}", out _) is null)
+        && !node.Host.Read(static engine => engine.IsBootstrapped);
+
     /// <summary>Returns null if the user must log in.</summary>
     public Viewer? FindViewer(HttpContext context)
     {

@@ -30,7 +30,9 @@ internal static partial class DashboardHost
         dashboard = new SchedDashboard(authenticator.FindViewer, node.Time, self.Loggers)
         {
             Admit = new PageLimiter(node, services.GetRequiredService<Authenticator>(), authenticator).RunAsync,
-            LogIn = LoginPage.RedirectToLoginAsync,
+            LogIn = context => authenticator.MayHaveUnreadLogin(context.Request)
+                ? LoginPage.SendUnavailableAsync(context)
+                : LoginPage.RedirectToLoginAsync(context),
             TraceLink = node.Settings.TraceLink,
         };
         branch.Use(ApplyForwardedPrefix).UseRouting().UseEndpoints(routes =>

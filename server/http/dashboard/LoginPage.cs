@@ -36,6 +36,15 @@ internal sealed class LoginPage(
         return Task.CompletedTask;
     }
 
+    /// <summary>Answers a request whose login this node cannot check yet.</summary>
+    public static Task SendUnavailableAsync(HttpContext context)
+    {
+        (context.Response.StatusCode, context.Response.ContentType) =
+            (StatusCodes.Status503ServiceUnavailable, "text/plain; charset=utf-8");
+        return context.Response.WriteAsync(
+            "This node has not loaded a cluster's state yet. Reload this page in a moment.", context.RequestAborted);
+    }
+
     /// <summary>Sanitizes the return URL so that it never points to another host.</summary>
     public static string SanitizeReturnPath(string? returnPath) =>
         returnPath is ['/', ..] and not ['/', '/' or '\\', ..]
