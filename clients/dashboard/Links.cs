@@ -39,7 +39,7 @@ public sealed class Links(string root, string space, string home)
     public string Nodes => To("/nodes");
 
     public string Queue(string name, params IEnumerable<(string Name, string Value)> fields) =>
-        To($"/queues/{Escape(name)}", fields);
+        ToForm($"/queues/{Escape(name)}", fields);
 
     /// <summary>The page of a fairness key in one queue.</summary>
     public string Key(string queue, string key) => To($"/keys/{Escape(key)}", ("queue", queue));
@@ -62,7 +62,7 @@ public sealed class Links(string root, string space, string home)
 
     /// <summary>The form to edit a schedule, or to create one if the name is empty.</summary>
     public string EditSchedule(string name, params IEnumerable<(string Name, string Value)> fields) =>
-        To($"/edit/{Escape(name)}", fields);
+        ToForm($"/edit/{Escape(name)}", fields);
 
     /// <summary>The list of jobs, with filters such as <c>("queue", "mail")</c>. Empty filters are omitted.</summary>
     public string Jobs(params IEnumerable<(string Name, string Value)> filters) => To("/jobs", filters);
@@ -93,12 +93,14 @@ public sealed class Links(string root, string space, string home)
         $"{address}{(address.Contains('?', StringComparison.Ordinal) ? '&' : '?')}ask={question}";
 
     /// <summary>A page URL with query parameters. Empty parameters are omitted.</summary>
-    public string To(string path, params IEnumerable<(string Name, string Value)> words)
+    public string To(string path, params IEnumerable<(string Name, string Value)> words) =>
+        ToForm(path, words.Where(static word => word.Value.Length > 0));
+
+    // An empty field stays in the URL, because the user may have cleared it.
+    private string ToForm(string path, IEnumerable<(string Name, string Value)> fields)
     {
-        var query = string.Join('&', words
-            .Append(("namespace", space == home ? "" : space))
-            .Where(static word => word.Item2.Length > 0)
-            .Select(static word => $"{word.Item1}={Uri.EscapeDataString(word.Item2)}"));
+        var query = string.Join('&', (space == home || space.Length == 0 ? fields : fields.Append(("namespace", space)))
+            .Select(static field => $"{field.Item1}={Uri.EscapeDataString(field.Item2)}"));
         return query.Length == 0 ? $"{root}{path}" : $"{root}{path}?{query}";
     }
 

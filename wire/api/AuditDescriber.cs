@@ -65,7 +65,7 @@ public static class AuditDescriber
     }
 
     /// <summary>The source whose pause an event has set or ended.</summary>
-    public static PauseSource PauseSourceOf(AuditEvent change)
+    private static PauseSource PauseSourceOf(AuditEvent change)
     {
         // An event lists only the settings that changed, which may be only a note that was removed.
         bool HasChanged(string prefix) => change.Before.Keys.Concat(change.After.Keys)

@@ -25,6 +25,8 @@ internal static class AccessCommands
         ];
         var ends = form["ends"].ToString();
         return grants.Length == 0 ? throw Wrong("Choose at least one role.")
+            : queues.Length > 0 && !grants.Any(static grant => grant.Role.HasQueues())
+                ? throw Wrong("Queues apply only to the roles 'work' and 'app'. This token would have all queues.")
             : ends.Length > 0 && InputParser.Span(ends) is null
                 ? throw Wrong($"'{ends}' is not a valid duration. Enter a value like 30d or 1h.")
             : IssuedToken.CreateAsync(hash => view.Tokens.CreateTokenAsync(new()

@@ -1,3 +1,5 @@
+using Sched.Sdk;
+
 namespace Sched.Dashboard;
 
 /// <summary>A confirmation message after an action, passed to the next page in its URL.</summary>
@@ -7,13 +9,15 @@ internal static class FlashMessage
     /// The query parameters that carry the message. Links on the page must drop them, so that the message is shown only
     /// once.
     /// </summary>
-    public static readonly string[] Words = [Did, Of, Undo, Skipped];
+    public static readonly string[] Words = [Did, Of, Undo, Skipped, Rejected];
 
     public const string Undo = "undo";
+    public const string Rejected = "rejected";
 
     private const string Did = "did";
     private const string Of = "of";
     private const string Skipped = "skipped";
+    private const int MaxErrorChars = 300;
 
     private static readonly Dictionary<string, string> Sentences = new(StringComparer.Ordinal)
     {
@@ -24,6 +28,7 @@ internal static class FlashMessage
         ["accept"] = "Accepted: {0}. It now counts as succeeded.",
         ["undo"] = "The change was undone.",
         ["requeue"] = "Requeued: {0}.",
+        ["trigger"] = "Started: {0}.",
         ["now"] = "Due now: {0}.",
         ["move"] = "Moved: {0}.",
         ["cancel"] = "Cancelled: {0}. Running handlers are asked to stop.",
@@ -42,8 +47,27 @@ internal static class FlashMessage
             + (skipped == 0 ? "" : $"&{Skipped}={skipped}");
     }
 
+    /// <summary>Adds the errors of an action on several objects to the message about the others.</summary>
+    /// <param name="address">The result of <see cref="At"/>.</param>
+    /// <param name="errors">One error for each object that was not changed.</param>
+    /// <param name="total">The number of objects.</param>
+    /// <exception cref="SchedException">No object was changed.</exception>
+    public static string WithErrors(string address, IReadOnlyList<SchedException> errors, int total)
+    {
+        if (errors is not [var first, ..])
+        {
+            return address;
+        }
+
+        var cause = string.Concat(first.Message.EnumerateRunes().Take(MaxErrorChars));
+        var text = $"Not done for {NumberText.Count(errors.Count)} of {NumberText.Count(total)}. First error: {cause}";
+        return errors.Count == total
+            ? throw new SchedException(first.Code, first.Reason, total == 1 ? first.Message : text)
+            : $"{address}&{Rejected}={Uri.EscapeDataString(text)}";
+    }
+
     /// <summary>A sentence about the unknown jobs that a requeue has left alone; empty if there are none.</summary>
-    public static string SkippedText(int count) =>
+    private static string SkippedText(int count) =>
         count > 0 ? $" Skipped {NumberText.Count(count, "unknown job")}, which may have run already." : "";
 
     /// <summary>The message; null unless the viewer has just performed an action.</summary>

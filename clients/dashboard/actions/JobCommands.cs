@@ -138,6 +138,14 @@ internal static class JobCommands
             skipped = failed.Length - ids.Length;
         }
 
+        if (action == "cancel")
+        {
+            // A cancel by ID would also dismiss a dead job, for good.
+            var found = await Task.WhenAll(ids.Select(id => FindAsync(client, id)));
+            ids = [.. found.OfType<JobInfo>().Where(static job => BulkAction.Cancel.States.Contains(job.State))
+                .Select(static job => job.Id)];
+        }
+
         var errors = action switch
         {
             "requeue" => ErrorsOf(await client.RequeueManyAsync(ids, allowDuplicateRun: form["double"] == "yes")),
@@ -147,13 +155,10 @@ internal static class JobCommands
             "cancel" => (await client.CancelManyAsync(ids)).Select(static result => result.Error),
             _ => throw new SchedException(ErrorCode.InvalidArgument, "", $"'{action}' is not an action on jobs."),
         };
-        var jobs = NumberText.Count(ids.Length, "job");
-        return errors.OfType<SchedException>().ToArray() is [var first, ..] rejected
-            ? throw new SchedException(
-                first.Code, first.Reason,
-                $"The action failed for {NumberText.Count(rejected.Length)} of {jobs}."
-                + $"{FlashMessage.SkippedText(skipped)} First error: {first.Message}")
-            : FlashMessage.At(view.With(), action, jobs, skipped: skipped);
+        SchedException[] rejected = [.. errors.OfType<SchedException>()];
+        var jobs = NumberText.Count(ids.Length - rejected.Length, "job");
+        return FlashMessage.WithErrors(
+            FlashMessage.At(view.With(), action, jobs, skipped: skipped), rejected, ids.Length);
     }
 
     // A selected job can be deleted, or reach the end of its retention, while the list is open.

@@ -13,15 +13,23 @@ internal static class ScheduleCommands
     {
         var (did, changes) = (form["do"].ToString(), new List<string>());
         var names = did == "undo" ? [""] : form["name"].OfType<string>().ToArray();
+        var (done, errors) = (new List<string>(), new List<SchedException>());
         foreach (var name in names)
         {
-            changes.Add(await DoAsync(view, form, name));
+            try
+            {
+                changes.Add(await DoAsync(view, form, name));
+                done.Add(name);
+            }
+            catch (SchedException error) when (!error.IsTransient)
+            {
+                errors.Add(error);
+            }
         }
 
-        var what = names is [var only] ? only : NumberText.Count(names.Length, "schedule");
-        return did == "trigger" ? view.With()
-            : FlashMessage.At(
-                view.With(), did, what, string.Join(',', changes.Where(static change => change.Length > 0)));
+        var what = done is [var only] ? only : NumberText.Count(done.Count, "schedule");
+        var undo = did == "trigger" ? "" : string.Join(',', changes.Where(static change => change.Length > 0));
+        return FlashMessage.WithErrors(FlashMessage.At(view.With(), did, what, undo), errors, names.Length);
     }
 
     /// <summary>Handles the actions on a single schedule.</summary>

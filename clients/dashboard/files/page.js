@@ -81,10 +81,9 @@ const valueOf = field => field.type !== "datetime-local" || !field.value ? field
 // Updates the count of selected rows, and the command that mirrors a form's fields.
 addEventListener("change", change => {
   const isAll = change.target.matches("[data-all]");
-  const list = isAll ? one("[data-rows]", change.target.closest("table")) : change.target.closest("[data-rows]");
   const bar = one(".chosen");
-  if (list && bar) {
-    const boxes = all("input[type=checkbox]", list);
+  if (bar && (isAll || change.target.closest("[data-rows]"))) {
+    const boxes = all("[data-rows] input[form=chosen]");
     if (isAll) boxes.forEach(box => box.checked = change.target.checked);
     boxes.forEach(box => box.closest("tr").setAttribute("aria-selected", box.checked));
     const count = boxes.filter(box => box.checked).length;
@@ -179,8 +178,10 @@ const isBusy = () => performance.now() - leftAt < timeoutMs || isTyping()
   || one("[data-rows] input:checked, dialog[open]") || !getSelection().isCollapsed;
 const liveIds = page => all("[data-live]", page).map(part => part.id).join();
 
-// A refresh reads less, so it may succeed where the page has failed. Avoid reloading such a page in a tight loop.
-const hasFailed = performance.getEntriesByType("navigation")[0]?.responseStatus >= 500;
+// A refresh reads less, so it may succeed where the page has failed. Avoid reloading such a page in a tight loop. A
+// rejected page would be rejected again, so it is always read whole.
+const pageStatus = performance.getEntriesByType("navigation")[0]?.responseStatus;
+const [hasFailed, isRejected] = [pageStatus >= 500, pageStatus === 404 || pageStatus === 409];
 function show(next) {
   const isWhole = liveIds(next) === liveIds(document);
   if (!isWhole && hasFailed && performance.now() < timeoutMs) return false;
@@ -215,7 +216,7 @@ function tellAge() {
 async function refresh() {
   const [start, startAt] = [performance.now(), Date.now()];
   try {
-    const headers = { "Sched-Refresh": "1", "If-None-Match": tag };
+    const headers = isRejected ? {} : { "Sched-Refresh": "1", "If-None-Match": tag };
     const answer = await fetch(location.href, { cache: "no-store", headers, signal: AbortSignal.timeout(timeoutMs) });
     const text = await answer.text();
     if (start < asked) return;
@@ -247,3 +248,13 @@ addEventListener("click", click => {
   click.preventDefault();
   click.stopImmediatePropagation();
 }, true);
+
+// A double click posts once, and reloading the answer to a post does not repeat it.
+let postedAt = -Infinity;
+addEventListener("submit", submit => {
+  if (submit.defaultPrevented || submit.target.getAttribute("method") !== "post") return;
+  if (performance.now() - postedAt < timeoutMs) submit.preventDefault();
+  else postedAt = performance.now();
+});
+addEventListener("pageshow", () => postedAt = -Infinity);
+history.replaceState(null, "", location.href);
