@@ -156,7 +156,8 @@ internal sealed partial class ScheduleEndpoint
 
         var spec = _changeHistory.GetRevisionSpec(wanted.Record);
         spec.Paused = newest.Change is { Kind: ScheduleChangeKind.Delete, WasPaused: true };
-        return RevertPlan.ForPut(new PutSchedule { Schedule = spec }, ScheduleAuthorizer.GetOwnerId(wanted.Record));
+        var owner = ScheduleAuthorizer.GetOwnerId(wanted.Record);
+        return RevertPlan.ForPut(new PutSchedule { Schedule = spec }, owner, newest.Change.PauseNote);
     }
 
     private async Task<RevertPlan> PlanUndoAsync(string ns, ChangeToUndo change, bool isSuperseded)
@@ -172,7 +173,11 @@ internal sealed partial class ScheduleEndpoint
             var wasPaused = past.Change.Kind == ScheduleChangeKind.Resume;
             return isSuperseded && current is not null && current.IsPaused != wasPaused
                 ? RevertPlan.ForError(past.ScheduleName, ScheduleChangedSince(past.ScheduleName))
-                : new RevertPlan(past.ScheduleName, wasPaused ? ScheduleChange.Pause : ScheduleChange.Resume);
+                : new RevertPlan(past.ScheduleName, wasPaused ? ScheduleChange.Pause : ScheduleChange.Resume)
+                {
+                    // A newer pause keeps its own note.
+                    PauseNote = wasPaused && current is { IsPaused: false } ? past.Change.PauseNote : "",
+                };
         }
 
         if (past.Change.PreviousRevision == 0)
@@ -191,7 +196,7 @@ internal sealed partial class ScheduleEndpoint
         var etag = ScheduleRequestConverter.FormatEtag(isCurrent ? current!.Revision : past.Record.Seq);
         return RevertPlan.ForPut(
             new PutSchedule { Schedule = spec, Etag = isDeleted ? ScheduleRequestConverter.CreateOnlyEtag : etag },
-            ScheduleAuthorizer.GetOwnerId(past.PreviousRevision));
+            ScheduleAuthorizer.GetOwnerId(past.PreviousRevision), past.Change.PauseNote);
     }
 
     private async Task<ScheduleResult[]> ApplyRevertPlansAsync(
@@ -229,14 +234,15 @@ internal sealed partial class ScheduleEndpoint
                 puts, await SaveSchedulesAsync(request, context, [.. puts.Select(i => plans[i].RestoredOwnerId)]));
         }
 
-        foreach (var change in new[] { ScheduleChange.Delete, ScheduleChange.Pause, ScheduleChange.Resume })
+        // A put cannot carry a note, so a schedule that was recreated paused gets its note from another pause.
+        foreach (var group in FindPending(static plan => plan.StateChange is not null || plan.PauseNote.Length > 0)
+            .Where(i => results[i].Error is null)
+            .ToLookup(i => (Change: plans[i].StateChange, Note: plans[i].PauseNote)))
         {
-            if (FindPending(plan => plan.StateChange == change) is { Count: > 0 } positions)
-            {
-                var request = new ChangeSchedulesRequest { Namespace = ns };
-                request.Names.Add(positions.Select(i => plans[i].ScheduleName));
-                StoreResults(positions, await ChangeSchedulesAsync(request, change, context));
-            }
+            var request = new ChangeSchedulesRequest { Namespace = ns, Note = group.Key.Note };
+            request.Names.Add(group.Select(i => plans[i].ScheduleName));
+            var response = await ChangeSchedulesAsync(request, group.Key.Change ?? ScheduleChange.Pause, context);
+            StoreResults(group.Key.Change is null ? [] : [.. group], response);
         }
 
         return results;

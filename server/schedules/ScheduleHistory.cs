@@ -155,7 +155,7 @@ internal sealed class ScheduleHistory(Replica node)
             Kind = (KindMessage)past.Change.Kind,
             At = Times.ToTimestamp(epochUnixMs, past.Record.SubmittedMs),
             By = past.Change.Author.Name,
-            Note = past.Change.PauseNote,
+            Note = past.Change.Kind == Engine.ScheduleChangeKind.Pause ? past.Change.PauseNote : "",
             RevisionBefore = past.Change.PreviousRevision == 0
                 ? ""
                 : ScheduleRequestConverter.FormatEtag(past.Change.PreviousRevision),

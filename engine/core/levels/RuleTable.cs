@@ -132,6 +132,9 @@ public static class RuleTable
         /// <summary>Setting time back keeps the head of an ordered key before the key's other jobs.</summary>
         public bool KeepsKeyOrderInRewinds => rules >= Rules.Rc3;
 
+        /// <summary>The record of a schedule's resume or deletion has the note of the pause that it ends.</summary>
+        public bool RecordsEndedPauseNotes => rules >= Rules.Rc3;
+
         /// <summary>A bulk step also reads schedules' records, and a job's body names its origins' keys.</summary>
         public bool ErasesKeys => rules >= Rules.Rc3;
     }

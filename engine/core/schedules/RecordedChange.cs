@@ -7,7 +7,7 @@ namespace Sched.Engine;
 /// <param name="WasPaused">Whether the schedule was paused before.</param>
 public sealed record RecordedChange(ScheduleChangeKind Kind, ChangeAuthor Author, long PreviousRevision, bool WasPaused)
 {
-    /// <summary>See <see cref="ChangeSchedules.Note"/>.</summary>
+    /// <summary>The note of the pause that the change begins or ends: <see cref="ChangeSchedules.Note"/>.</summary>
     public string PauseNote { get; init; } = "";
 }
 

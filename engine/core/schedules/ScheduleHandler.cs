@@ -127,6 +127,7 @@ internal sealed partial class ScheduleHandler(
 
         row.IsPaused = row.IsPausedBySet = row.IsDeleting = row.IsPutAwaitingSkips = false;
         row.ConsecutiveFailures = 0;
+        var note = GetEndedPauseNote(slot);
         schedules.SetPauseNote(slot, "");
         schedules.History.InvalidateOlderPlans(ref row);
         if (row.CalendarMovesRuns)
@@ -146,8 +147,11 @@ internal sealed partial class ScheduleHandler(
         }
 
         schedules.UnplannedSchedules.UpdateMembership(ref row);
-        return schedules.WriteChange(slot, ScheduleChangeKind.Resume, author);
+        return schedules.WriteChange(slot, ScheduleChangeKind.Resume, author, note);
     }
+
+    private string GetEndedPauseNote(int slot) =>
+        entry.Rules.RecordsEndedPauseNotes ? schedules.GetPauseNote(schedules.PeekRow(slot).ScheduleId) : "";
 
     /// <summary>
     /// Deletes a schedule and its waiting occurrences. If this exceeds the entry's work budget, the result is
@@ -177,7 +181,7 @@ internal sealed partial class ScheduleHandler(
             }
         }
 
-        var change = schedules.WriteChange(slot, ScheduleChangeKind.Delete, author);
+        var change = schedules.WriteChange(slot, ScheduleChangeKind.Delete, author, GetEndedPauseNote(slot));
         schedules.Remove(slot);
         return new ItemResult(ResultCode.Done, change);
     }
