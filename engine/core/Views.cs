@@ -290,6 +290,9 @@ public sealed record ScheduleView(long Seq, long Revision, uint NamespaceNumber,
     /// <summary>Whether the last finished run failed.</summary>
     public bool HasLastRunFailed => LastFailedAtMs > LastSucceededAtMs;
 
+    /// <inheritdoc cref="OccurrenceHistory.AwaitingSuccessSinceMs"/>
+    public long AwaitingSuccessSinceMs { get; init; }
+
     /// <summary>When the schedule became late, meaning that no run succeeded in time; null if it is not late.</summary>
     public long? LateSinceMs { get; init; }
 

@@ -12,14 +12,13 @@ namespace Sched.Server.Schedules;
 /// </summary>
 internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, ScheduleHistory history)
 {
-    private const int ReportWindowDays = 8 * 7;
+    // The window ends tomorrow, which has begun in some time zones.
+    private const int ReportWindowDays = (8 * 7) + 1;
     private const int MaxReportedSchedules = 40;
 
     // Full history is read only for this many of the least healthy schedules, because anything older than the last 10
     // to 40 days must be read from the store.
     private const int MaxCandidateSchedules = 10 * MaxReportedSchedules;
-
-    private const int MaxChangesExamined = 10;
 
     // A currently failing schedule ranks above all that have recovered.
     private const int FailingNowRankWeight = 1_000_000;
@@ -59,7 +58,11 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
                     (row.Type, row.SimilarCount) = (type, count - 1);
                 }
 
-                await AddFailureDetailsAsync(row, view, ns, epochUnixMs);
+                if (view.HasLastRunFailed)
+                {
+                    await AddFailureDetailsAsync(row, view, ns, epochUnixMs);
+                }
+
                 report.Schedules.Add(row);
             }
         }
@@ -121,23 +124,24 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
     /// </summary>
     private async Task AddFailureDetailsAsync(ScheduleHealth row, ScheduleView view, string ns, long epochUnixMs)
     {
-        var failed = view.RecentRuns.TakeWhile(static entry => entry.FinalRunState != RunState.Succeeded)
-            .LastOrDefault(static entry => entry.FinalRunState.IsFinalFailure());
-        if (failed.RunSeq == 0)
+        var streak = await FailureStreak.FindAsync(node, view);
+        var changes = (await node.RecordReader.SelectJobsAsync(
+            history.GetChangeSeqs(ns, row.Name), static record => (record.SubmittedMs, Change: record.RecordedChange)))
+            .Values.OrderByDescending(static each => each.SubmittedMs).ToArray();
+
+        // The lateness timer starts with the first occurrence after a success, but a pause resets it.
+        var wasPaused = view.IsPaused || changes.Any(
+            each => each.Change?.Kind == ScheduleChangeKind.Resume && each.SubmittedMs > view.LastSucceededAtMs);
+        var estimateMs = wasPaused ? view.LastSucceededAtMs : view.AwaitingSuccessSinceMs;
+        var sinceMs = Math.Min(
+            streak.FirstFailure.AtMs, streak.IsComplete || estimateMs == 0 ? long.MaxValue : estimateMs);
+        row.FailingSince = Times.ToTimestamp(epochUnixMs, sinceMs);
+        if (view.LastSucceededAtMs == 0)
         {
-            // None of the recent runs failed, but that list omits manually triggered runs, so check the last run too.
-            row.FailingSince = view.HasLastRunFailed ? Times.ToTimestamp(epochUnixMs, view.LastFailedAtMs) : null;
             return;
         }
 
-        row.FailingSince = Times.ToTimestamp(epochUnixMs, failed.FirstFireTimeMs);
-        var lastSuccess = view.RecentRuns.FirstOrDefault(static entry => entry.FinalRunState == RunState.Succeeded);
-        if (lastSuccess.RunSeq == 0)
-        {
-            return;
-        }
-
-        var outcomes = await node.RecordReader.ReadOutcomesAsync([lastSuccess.RunSeq, failed.RunSeq]);
+        var outcomes = await node.RecordReader.ReadOutcomesAsync([streak.LastSuccess.Seq, streak.FirstFailure.Seq]);
         var (_, before) = await JobMessageBuilder.FindWorkerAsync(node, outcomes[0].Session);
         var (_, after) = await JobMessageBuilder.FindWorkerAsync(node, outcomes[1].Session);
         if (before.Length > 0 && after.Length > 0 && before != after)
@@ -145,15 +149,10 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
             row.Changes.Add($"workers {before} → {after}");
         }
 
-        foreach (var change in await history.ReadChangesAsync(
-            [.. history.GetChangeSeqs(ns, row.Name).Take(MaxChangesExamined)]))
-        {
-            if (change.Change.Kind == ScheduleChangeKind.Put
-                && change.Record.SubmittedMs > lastSuccess.FirstFireTimeMs
-                && change.Record.SubmittedMs <= failed.FirstFireTimeMs)
-            {
-                row.Changes.Add($"its definition, by {change.Change.Author.Name}");
-            }
-        }
+        var succeededMs = streak.LastSuccess.Seq == 0 ? view.LastSucceededAtMs : streak.LastSuccess.AtMs;
+        row.Changes.Add(changes
+            .Where(each => each.Change?.Kind == ScheduleChangeKind.Put
+                && each.SubmittedMs > succeededMs && each.SubmittedMs <= sinceMs)
+            .Select(static each => $"its definition, by {each.Change!.Author.Name}").Distinct());
     }
 }

@@ -289,6 +289,7 @@ public sealed class ScheduleQueries
             HasFixedDelay = row.HasFixedDelay,
             Calendar = _schedules.Calendars.FindForSchedule(in row),
             MovesOccurrences = row.CalendarMovesRuns,
+            AwaitingSuccessSinceMs = history.AwaitingSuccessSinceMs,
             LateSinceMs = _lateness.GetLateSinceMs(in row),
             TypicalRunMs = history.MedianRunMs,
             RecentRuns = row.HistorySlot < 0 ? [] : _schedules.History.ListRecentOccurrences(in row),
