@@ -23,6 +23,8 @@ internal static class ScheduleOutput
         new("ERROR", MayBeCut: true),
     ];
 
+    private static readonly Column[] SkippedColumns = [new("SKIPPED DAY"), new("REASON")];
+
     private static readonly Column[] DayColumns =
         [new("BAD DAY"), new("WORST"), new("RUNS", IsNumber: true), new("LONGEST")];
 
@@ -124,6 +126,13 @@ internal static class ScheduleOutput
         {
             printer.Gap();
             printer.Rows(RunColumns, schedule.RecentRuns.Select(RowOf));
+        }
+
+        if (schedule.Proto.SkippedDays.Count > 0)
+        {
+            printer.Gap();
+            printer.Rows(SkippedColumns, schedule.Proto.SkippedDays.Select(
+                static day => new[] { day.Date, JsonFields.Word(day.Reason) }));
         }
 
         var badDays = schedule.Days.Where(static day => day.Worst > DayOutcome.Succeeded)

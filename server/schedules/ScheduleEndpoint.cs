@@ -55,6 +55,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             await _scheduleLookup.AddRecentRunErrorsAsync(schedule, view, ScheduleView.MaxRecentRuns);
             schedule.Days.Add((await _scheduleLookup.ListDailySummariesAsync(view)).Select(ScheduleMapper.ToMessage));
             schedule.Next.Add(await RunCalendarQueryAsync(() => mapper.ListUpcomingOccurrences(view, revision)));
+            schedule.SkippedDays.Add(
+                await RunCalendarQueryAsync(() => mapper.ListSkippedDays(view, revision, schedule)));
             schedule.Revision = index;
             return schedule;
         });

@@ -13,6 +13,8 @@ namespace Sched.Server.Schedules;
 internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones, long nowMs)
 {
     private const int MaxUpcomingOccurrences = 10;
+    private const int MaxSkippedDays = 100;
+    private const long MaxSkippedDayAgeMs = 8 * 7 * 24 * 3_600_000L;
 
     /// <param name="revision">The schedule's current revision record.</param>
     public Schedule ToMessage(ScheduleView view, in JobRecord revision, string queue)
@@ -81,6 +83,36 @@ internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones
         return view.HasFixedDelay ? [.. next.Take(view.UpcomingOccurrences.Count)] : next;
     }
 
+    /// <summary>Lists the days without runs among the schedule's recent and upcoming occurrences.</summary>
+    public List<V1.SkippedDay> ListSkippedDays(ScheduleView view, JobRecord revision, Schedule schedule)
+    {
+        var last = schedule.Next.LastOrDefault()?.ScheduledFireTime ?? schedule.RecentRuns.FirstOrDefault()?.Last;
+        if (last is null || schedule.Spec.Times is { Calendar: "", Exclude: [], DstGap: not DstGapPolicy.Skip })
+        {
+            return [];
+        }
+
+        // Before its last change, the definition or the calendar may have skipped other days.
+        var fromMs = new[]
+        {
+            nowMs - MaxSkippedDayAgeMs, revision.SubmittedMs, view.Calendar?.UpdatedAtMs ?? 0,
+            view.RecentRuns.Count == ScheduleView.MaxRecentRuns ? view.RecentRuns[^1].FirstFireTimeMs : 0,
+        }.Max();
+        try
+        {
+            var times = ScheduleTimesCompiler.Compile(
+                ScheduleSpec.Parser.ParseFrom(revision.ScheduleTemplate!.Definition.Span), zones,
+                new StepBudget(ScheduleTimesValidator.MaxCalendarSteps), CalendarCodec.Compile(view.Calendar));
+            var days = times.ListSkippedDays(epochUnixMs + fromMs, Times.ToMsRoundedUp(last));
+            return [.. days.Take(MaxSkippedDays).Select(ToMessage)];
+        }
+        catch (CalendarException)
+        {
+            // The schedule must stay readable, as with its upcoming occurrences.
+            return [];
+        }
+    }
+
     /// <summary>Previews the fire times of a definition that has not been stored.</summary>
     public (List<UpcomingOccurrence> Next, string Description) PreviewOccurrences(
         ReadOnlyMemory<byte> definition, BusinessCalendar? calendar)
@@ -136,8 +168,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones
 
     public static DaySummary ToMessage(ScheduleDay day) => new()
     {
-        Date = DateOnly.FromDateTime(DateTime.UnixEpoch).AddDays(day.EpochDay)
-            .ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
+        Date = FormatDate(day.EpochDay),
         Worst = (WorstOutcome)day.Outcome,
         Runs = day.Runs,
         LongestRun = day.LongestRunMs == 0 ? null : Times.ToDuration(day.LongestRunMs),
@@ -179,6 +210,12 @@ internal sealed class ScheduleMapper(long epochUnixMs, string ns, ZoneData zones
         State = (JobState)entry.FinalRunState,
         RunTime = entry.RunDurationMs == 0 ? null : Times.ToDuration(entry.RunDurationMs),
     };
+
+    private static V1.SkippedDay ToMessage(Sched.Calendar.SkippedDay day) =>
+        new() { Date = FormatDate(day.Day), First = Times.FromUnixMs(day.FirstMs), Reason = (V1.SkipReason)day.Reason };
+
+    private static string FormatDate(int epochDay) => DateOnly.FromDateTime(DateTime.UnixEpoch).AddDays(epochDay)
+        .ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 
     private static string FormatReason(Reason reason) => reason switch
     {

@@ -34,6 +34,7 @@ internal sealed class TimelineForecast(Replica node, ScheduleGroups groups, long
     private readonly Dictionary<uint, (long RunMs, string Reason)> _queueInfoById = [];
     private readonly List<TimelineRun> _leasedRuns = [];
     private readonly List<TimelineRun> _upcomingRuns = [];
+    private readonly List<TimelineRun> _skippedRuns = [];
     private readonly List<(TimelineSchedule Schedule, OccurrenceEntry Line)> _finishedOccurrences = [];
     private readonly List<(TimelineSchedule Schedule, long AfterMs, CalendarView? Calendar)> _schedulesToForecast = [];
 
@@ -49,7 +50,7 @@ internal sealed class TimelineForecast(Replica node, ScheduleGroups groups, long
         _upcomingRuns.AddRange(await runCalendarQuery(() => ForecastFireTimes(definitions, zones, epochUnixMs)));
         await PredictStartTimesAsync();
         var runs = await ReadFinishedRunsAsync();
-        runs.AddRange(_leasedRuns.Concat(_upcomingRuns).Where(run => run.DueMs >= fromMs && run.DueMs < toMs));
+        runs.AddRange(_leasedRuns.Concat(_upcomingRuns).Concat(_skippedRuns).Where(run => IsInWindow(run.DueMs)));
         return await new TimelineMapper(node, epochUnixMs, _nowMs).ToTimelineAsync(runs);
     }
 
@@ -82,8 +83,12 @@ internal sealed class TimelineForecast(Replica node, ScheduleGroups groups, long
         // A calendar may have moved a run into the window. Only the run's record has its due time.
         _finishedOccurrences.AddRange(view.RecentRuns
             .Where(entry => entry.FinalRunState != RunState.None
-                && (view.MovesOccurrences || (entry.FirstFireTimeMs >= fromMs && entry.FirstFireTimeMs < toMs)))
+                && (view.MovesOccurrences || IsInWindow(entry.FirstFireTimeMs)))
             .Select(entry => (schedule, entry)));
+        _skippedRuns.AddRange(view.RecentRuns
+            .Where(static entry => entry is { RunSeq: 0, Outcome: not ScheduleOutcome.Merged })
+            .Where(entry => IsInWindow(entry.FirstFireTimeMs) || IsInWindow(entry.LastFireTimeMs))
+            .Select(entry => ToSkippedRun(schedule, entry)));
         foreach (var seq in view.LiveRunSeqs)
         {
             AddUnfinishedRun(schedule, seq, engine.Runs.Find(seq) ?? default);
@@ -91,6 +96,16 @@ internal sealed class TimelineForecast(Replica node, ScheduleGroups groups, long
 
         AddUpcomingOccurrences(schedule, view);
     }
+
+    private bool IsInWindow(long timeMs) => timeMs >= fromMs && timeMs < toMs;
+
+    // Of consecutive skipped occurrences, only the first and the last time are recorded.
+    private TimelineRun ToSkippedRun(TimelineSchedule schedule, OccurrenceEntry entry) =>
+        new(schedule, IsInWindow(entry.FirstFireTimeMs) ? entry.FirstFireTimeMs : entry.LastFireTimeMs)
+        {
+            Outcome = entry.Outcome,
+            Count = IsInWindow(entry.FirstFireTimeMs) && IsInWindow(entry.LastFireTimeMs) ? entry.Count : 1,
+        };
 
     private static string FormatPauseReason(string what, string note) =>
         note.Length == 0 ? $"{what} is paused" : $"{what} is paused: {note}";
@@ -213,6 +228,7 @@ internal sealed class TimelineForecast(Replica node, ScheduleGroups groups, long
                 {
                     JobSeq = chunk[i].Line.RunSeq,
                     State = chunk[i].Line.FinalRunState,
+                    Outcome = chunk[i].Line.Outcome,
                     WorkerSession = outcomes[i].Session,
                     StartMs = startMs,
                     EndMs = outcomes[i].Seq == 0 ? startMs + chunk[i].Line.RunDurationMs : outcomes[i].FinishedMs,

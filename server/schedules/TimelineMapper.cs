@@ -10,6 +10,7 @@ namespace Sched.Server.Schedules;
 internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
 {
     private const int MaxRunsShown = 40;
+    private const int MaxSchedulesNamed = 5;
 
     // Tolerance for the time between a worker finishing one run and starting the next.
     private const long DispatchToleranceMs = 5_000;
@@ -52,6 +53,8 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
                 (IsDelayed(run) ? -run.StartDelayMs : 0, run.State != RunState.None || run.EndMs < nowMs, run.DueMs))!;
             first.SimilarCount = CountRepresentedRuns(similar) - 1;
             first.Group = CreateGroupSummary(similar);
+            first.Revisions =
+                [.. similar.OrderBy(static run => run.DueMs).Select(static run => run.Schedule.Revision).Distinct()];
             yield return first;
         }
     }
@@ -59,6 +62,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
     // Runs with equal results share a row.
     private (string Kind, string Name, long Number) GetRowKey(TimelineRun run, int index) => run switch
     {
+        { StartMs: null, Outcome: not ScheduleOutcome.None } => ("not started", "", (long)run.Outcome),
         { StartMs: null, IsSkipped: false, Schedule.IsPaused: false } => ("blocked", run.Schedule.BlockedReason, 0),
         { StartMs: null, Schedule.GroupJobType: { } type } => (run.IsSkipped ? "skipped" : "paused", type, 0),
         { StartMs: null } => ("stopped", "", run.Schedule.Revision),
@@ -89,7 +93,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
     }
 
     private static long CountRepresentedRuns(IEnumerable<TimelineRun> runs) =>
-        runs.Sum(static run => (long)run.Schedule.Weight);
+        runs.Sum(static run => (long)run.Schedule.Weight * run.Count);
 
     private static bool IsFailedOrBlocked(TimelineRun run) =>
         run.StartMs is null || run.State.IsFinalFailureOrExpired();
@@ -117,7 +121,8 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         long[] revisions =
         [
             .. shown.Concat(shown.Select(static run => run.BlockingRun).OfType<TimelineRun>())
-                .Select(static run => run.Schedule.Revision).Distinct(),
+                .SelectMany(static run => run.Revisions.Take(MaxSchedulesNamed).Append(run.Schedule.Revision))
+                .Distinct(),
         ];
         var records = await node.RecordReader.ReadWithoutSpecsAsync(revisions);
         return revisions.Zip(records).ToDictionary(
@@ -139,18 +144,31 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
             State = (JobState)run.State,
             SimilarCount = run.SimilarCount,
             Group = run.Group,
-            Text = DescribeRun(run, names[run.Schedule.Revision], blockedBy),
+            Text = DescribeRun(run, ListNames(run, names), blockedBy),
         };
     }
 
-    private string DescribeRun(TimelineRun run, string name, string blockedBy)
+    private static string ListNames(TimelineRun run, Dictionary<long, string> names)
     {
-        var subject = run.Group is { } group ? $"{NumberText.Count(1 + run.SimilarCount)} runs of {group.Type}"
-            : run.SimilarCount > 0 ? $"{name} and {NumberText.Count(run.SimilarCount, "more run")}"
-            : name;
+        var unnamed = run.Revisions.Length - MaxSchedulesNamed;
+        string[] parts =
+        [
+            .. run.Revisions.Take(MaxSchedulesNamed).Select(revision => names[revision]),
+            .. unnamed > 0 ? [NumberText.Count(unnamed, "more schedule")] : (string[])[],
+        ];
+        return parts.Length == 1 ? parts[0] : $"{string.Join(", ", parts[..^1])} and {parts[^1]}";
+    }
+
+    private string DescribeRun(TimelineRun run, string names, string blockedBy)
+    {
+        var subject = run.SimilarCount > 0
+            ? $"{NumberText.Count(1 + run.SimilarCount)} runs of {run.Group?.Type ?? names}"
+            : names;
         if (run.StartMs is null)
         {
-            return $"{subject} will not start: {ExplainWhyNotStarting(run)}";
+            return run.Outcome == ScheduleOutcome.None
+                ? $"{subject} will not start: {ExplainWhyNotStarting(run)}"
+                : $"{subject} did not start: {ExplainSkip(run.Outcome)}.";
         }
 
         if (!IsDelayed(run) || (IsFailedOrBlocked(run) && run.SimilarCount > 0))
@@ -168,8 +186,17 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         var verb = run.StartMs > nowMs ? "will wait" : "waited";
         return run.SimilarCount > 0
             ? $"{subject} {verb} up to {wait}."
-            : $"{subject} {verb} {wait}{(blockedBy.Length == 0 ? "" : $" for {blockedBy}")}.";
+            : blockedBy.Length > 0 ? $"{subject} {verb} {wait} for {blockedBy}."
+            : $"{subject} {verb} {wait}{(run.Outcome == ScheduleOutcome.FiredLate ? ", because of an outage" : "")}.";
     }
+
+    private static string ExplainSkip(ScheduleOutcome outcome) => outcome switch
+    {
+        ScheduleOutcome.SkippedMisfire => "missed during an outage",
+        ScheduleOutcome.SkippedPaused => "skipped during a pause",
+        ScheduleOutcome.SkippedQuota => "the namespace was above twice its quota",
+        _ => "an earlier run was still active",
+    };
 
     private string ExplainWhyNotStarting(TimelineRun run) =>
         run is { Group: not null, Schedule.IsPaused: true } ? "their schedules are paused."

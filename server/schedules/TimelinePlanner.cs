@@ -40,6 +40,12 @@ internal sealed record TimelineRun(TimelineSchedule Schedule, long DueMs)
     /// <summary>Whether the run is skipped because an earlier run of its schedule is active.</summary>
     public bool IsSkipped { get; set; }
 
+    /// <summary>The recorded outcome of a past occurrence; None for the other runs.</summary>
+    public ScheduleOutcome Outcome { get; init; }
+
+    /// <summary>The number of consecutive skipped occurrences that the run represents.</summary>
+    public int Count { get; init; } = 1;
+
     /// <summary>The run that blocks this one by holding a worker slot or a queue concurrency slot.</summary>
     public TimelineRun? BlockingRun { get; set; }
 
@@ -57,6 +63,9 @@ internal sealed record TimelineRun(TimelineSchedule Schedule, long DueMs)
 
     /// <summary>Describes the collapsed runs if they are of several schedules of one group; otherwise null.</summary>
     public V1.TimelineGroup? Group { get; set; }
+
+    /// <summary>The revisions of the schedules whose runs are collapsed into this run, by due time.</summary>
+    public long[] Revisions { get; set; } = [];
 
     public long StartDelayMs => (StartMs ?? DueMs) - DueMs;
 }

@@ -77,7 +77,10 @@ public sealed class BusinessCalendar
 
     /// <summary>Whether a day is neither a weekend day nor a listed date.</summary>
     public bool IsBusinessDay(int day) =>
-        !_isWeekendByDay[EpochDays.GetDayOfWeek(day)] && !_holidays.TryFindRange(day, out _, out _);
+        !_isWeekendByDay[EpochDays.GetDayOfWeek(day)] && !IsHoliday(day);
+
+    /// <summary>Whether a day is one of the listed dates.</summary>
+    public bool IsHoliday(int day) => _holidays.TryFindRange(day, out _, out _);
 
     /// <summary>The first business day at or after a day.</summary>
     public int BusinessDayOnOrAfter(int day)

@@ -97,7 +97,7 @@ public sealed class TimelineTests : IAsyncLifetime
         MessageAssert.Has(paused.Text, "tax-report", "The rates are wrong.");
         var unmanned = Assert.Single(ExplainedRunsOf(night), static run => run.Schedule == "inventory-snapshot");
         Assert.Equal((null, 2), (unmanned.Start, unmanned.SimilarCount));
-        MessageAssert.Has(unmanned.Text, "inventory-snapshot", "2", "worker");
+        MessageAssert.Has(unmanned.Text, "3", "inventory-snapshot", "backup-database", "integrity-check", "worker");
     }
 
     /// <summary>

@@ -25,6 +25,21 @@ public sealed class ScheduleCheckTests
     }
 
     [Fact]
+    public async Task A_schedule_lists_its_skipped_days()
+    {
+        var terminal = new Terminal();
+        terminal.Cluster.Serve = _ => new Schedule
+        {
+            Spec = new() { Name = "pay", Times = new() { Cron = { "@daily" } }, Job = new() { Type = "t" } },
+            State = ScheduleState.Active,
+            SkippedDays = { new SkippedDay { Date = "2031-12-25", Reason = SkipReason.Holiday } },
+        };
+
+        Assert.Equal(0, await terminal.RunAsync("schedule get pay"));
+        Assert.Matches("2031-12-25 +HOLIDAY", terminal.Out);
+    }
+
+    [Fact]
     public async Task A_pause_can_have_a_note()
     {
         var terminal = new Terminal();
