@@ -12,6 +12,7 @@ internal static class DashboardAssets
     {
         ["tokens.css"] = "text/css; charset=utf-8",
         ["page.css"] = "text/css; charset=utf-8",
+        ["schedules.css"] = "text/css; charset=utf-8",
         ["page.js"] = "text/javascript; charset=utf-8",
         ["icon.svg"] = "image/svg+xml",
     };

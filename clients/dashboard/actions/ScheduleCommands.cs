@@ -42,36 +42,57 @@ internal static class ScheduleCommands
         {
             "trigger" => view.Links.Job(change),
             "backfill" => view.Links.Schedule(change),
+            "revert" => FlashMessage.At(view.Links.Schedule(name), "save", name, change),
             "delete" => FlashMessage.At(view.Links.Schedules, did, name, change),
             _ => FlashMessage.At(view.Links.Schedule(name), did, name, change),
         };
     }
 
-    /// <summary>The current definition to edit; empty for a new schedule.</summary>
-    public static async Task<ScheduleRequest> PresentAsync(PageContext view) => view.Request.Name.Length > 0
-        ? (await view.Client.Schedules.GetAsync(view.Request.Name)).Request
-        : new ScheduleRequest
+    /// <summary>
+    /// Reads the definition to edit, which is empty for a new schedule. For a deleted schedule, it returns the last
+    /// definition and the deletion, so that an open form keeps its input.
+    /// </summary>
+    public static async Task<(ScheduleRequest Present, ScheduleChange? Deletion)> PresentAsync(PageContext view)
+    {
+        var (name, schedules) = (view.Request.Name, view.Client.Schedules);
+        try
         {
-            Name = "",
-            Times = new ScheduleTimes { TimeZone = view.Clock.Zone.Id },
-            Job = new JobRequest { Type = "" },
-            Etag = ScheduleRequest.NoEtag,
-        };
+            return (name.Length == 0 ? NewSchedule(view) : DefinitionOf(await schedules.GetAsync(name)), null);
+        }
+        catch (SchedException e) when (e.Reason == ErrorReasons.ScheduleNotFound)
+        {
+            if (await schedules.ListChangesAsync(name).FirstOrDefaultAsync()
+                is { Kind: ScheduleChangeKind.Delete, Before: { } last } deletion)
+            {
+                return (last, deletion);
+            }
+
+            throw;
+        }
+    }
 
     /// <summary>Saves the schedule from the submitted form.</summary>
     /// <returns>The URL of the schedule, or of the form if a field is invalid.</returns>
     public static async Task<string> SaveAsync(PageContext view, IFormCollection sent)
     {
-        var form = new ScheduleForm(await PresentAsync(view), new FormFields(sent), view.Clock.Today);
+        var (present, deletion) = await PresentAsync(view);
+        var form = new ScheduleForm(present, new FormFields(sent), view.Clock.Today);
+        if (deletion is not null && sent["do"] == "restore" && form.Fields.AreValid)
+        {
+            await UndoAsync(view, deletion.Id);
+            return await SaveAsync(view, sent);
+        }
+
         try
         {
-            if (form.Fields.AreValid)
+            if (form.Fields.AreValid && deletion is null)
             {
                 var saved = await view.Client.Schedules.PutAsync(form.Result);
                 return FlashMessage.At(view.Links.Schedule(saved.Name), "save", saved.Name, saved.Change);
             }
         }
-        catch (SchedException e) when (e.Reason == ErrorReasons.EtagMismatch && !form.IsNew)
+        catch (SchedException e)
+            when (e.Reason is ErrorReasons.EtagMismatch or ErrorReasons.ScheduleNotFound && !form.IsNew)
         {
             // Another change has come between the read and the put. Apply the user's edits to that one.
             return await SaveAsync(view, sent);
@@ -101,10 +122,10 @@ internal static class ScheduleCommands
             case "delete":
                 return (await schedules.DeleteAsync(name)).Change;
             case "undo":
-                var results = await schedules.UndoAsync(form["change"].ToString().Split(','));
-                return results.FirstOrDefault(static result => result.Error is not null)?.Error is { } error
-                    ? throw error
-                    : "";
+                await UndoAsync(view, form["change"].ToString());
+                return "";
+            case "revert":
+                return (await schedules.RevertAsync(name, form["change"].ToString())).Change;
             case "backfill":
                 var backfill = await schedules.BackfillAsync(
                     name, TimeOf(view, form, "from"), TimeOf(view, form, "to"),
@@ -119,6 +140,29 @@ internal static class ScheduleCommands
 
         return "";
     }
+
+    private static async Task UndoAsync(PageContext view, string changes)
+    {
+        var results = await view.Client.Schedules.UndoAsync(changes.Split(','));
+        if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } error)
+        {
+            throw error;
+        }
+    }
+
+    private static ScheduleRequest NewSchedule(PageContext view) => new()
+    {
+        Name = "",
+        Times = new ScheduleTimes { TimeZone = view.Clock.Zone.Id },
+        Job = new JobRequest { Type = "" },
+        Etag = ScheduleRequest.NoEtag,
+    };
+
+    private static ScheduleRequest DefinitionOf(ScheduleInfo schedule) => schedule.IsBackfill
+        ? throw new SchedException(
+            ErrorCode.InvalidArgument, ErrorReasons.InvalidField,
+            $"'{schedule.Name}' is a backfill, which cannot be edited. Delete it, and start another backfill.")
+        : schedule.Request;
 
     private static DateTimeOffset TimeOf(PageContext view, IFormCollection form, string field) =>
         DateTime.TryParse(form[field].ToString(), CultureInfo.InvariantCulture, out var time)

@@ -38,6 +38,7 @@ public sealed class ScheduleForm
             {
                 TimeZone = fields.Text("time_zone", times.TimeZone),
                 Exclude = fields.Read("except", times.Exclude, static dates => string.Join(", ", dates), ReadDates),
+                Start = StartOf(times, present.Times, today),
                 Calendar = calendar,
                 BusinessDay = fields.Read(
                     "business_day", times.BusinessDay, FormatBusinessDay, ReadBusinessDay, "Enter a whole number."),
@@ -80,6 +81,24 @@ public sealed class ScheduleForm
 
     internal static NonBusinessDayPolicy PolicyOf(ScheduleTimes times) =>
         times.NonBusinessDay ?? NonBusinessDayPolicy.Skip;
+
+    // The first day of "every other week" is only the date from which days are counted, so it also sets the start.
+    private static DateTimeOffset? StartOf(ScheduleTimes times, ScheduleTimes present, DateOnly today)
+    {
+        var (first, firstBefore) = (FirstDayOf(times), FirstDayOf(present));
+        var own = first != firstBefore && times.Start == BeginningOf(firstBefore) ? null : times.Start;
+        return first != firstBefore && first > today ? new[] { own, BeginningOf(first) }.Max() : own;
+    }
+
+    private static DateOnly? FirstDayOf(ScheduleTimes times) =>
+        times.EveryDays is { Days: 14, Anchor: var anchor }
+            && DateOnly.TryParse(anchor, CultureInfo.InvariantCulture, out var day) && day > DateOnly.MinValue
+            ? day
+            : null;
+
+    // The day begins first at UTC+14, so this start is right for every time zone.
+    private static DateTimeOffset? BeginningOf(DateOnly? day) =>
+        day is { } known ? new DateTimeOffset(known, TimeOnly.MinValue, TimeSpan.FromHours(14)) : null;
 
     private static (bool IsCorrect, IReadOnlyList<string> Dates) ReadDates(string text) =>
         (true, text.Split([',', ' ', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));

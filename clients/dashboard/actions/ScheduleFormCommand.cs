@@ -46,7 +46,8 @@ internal static class ScheduleFormCommand
         // The form edits a whole HTTP call, whereas --payload sets only its body.
         var isInexpressible = options.Any(option =>
             option.Item1 == "--payload" ? job.ContentType == JobContentTypes.HttpCall : option.Item2.Length == 0);
-        return isInexpressible || (areNewTimes && times.EveryDays is not null) ? ""
+        var keepsStart = times.Manual || times.Start == present.Times.Start;
+        return isInexpressible || !keepsStart || (areNewTimes && times.EveryDays is not null) ? ""
             : ShellCommand.For(result.Name, space, form.IsNew ? "schedule put" : "schedule update", options);
 
         void AddIf(string name, string text, string before)

@@ -8,6 +8,26 @@ internal static class ScheduleFormErrors
     /// <summary>The key for errors that belong to no field.</summary>
     public const string Other = "other";
 
+    /// <summary>The label of each field that can have an error, by the field's name.</summary>
+    public static IReadOnlyDictionary<string, string> Labels { get; } = new OrderedDictionary<string, string>
+    {
+        ["name"] = "Name",
+        ["when"] = "When",
+        ["time_zone"] = "Time zone",
+        ["type"] = "Job type",
+        ["queue"] = "Queue",
+        ["missed"] = "Missed runs",
+        ["overlap"] = "If still running",
+        ["late"] = "Late after",
+        ["jitter"] = "Jitter",
+        ["except"] = "Excluded dates",
+        ["calendar"] = "Calendar",
+        ["non_business_day"] = "On non-business days",
+        ["business_day"] = "Business day of the month",
+        ["attempts"] = "Max attempts",
+        ["input"] = "Payload",
+    };
+
     public static void Attach(FormFields fields, SchedException rejection)
     {
         switch (rejection.Reason)

@@ -6,6 +6,16 @@ namespace Sched.Dashboard;
 /// <summary>Describes a schedule's definition, one property per line. Diffs compare these lines.</summary>
 public static class ScheduleProperties
 {
+    // The fields that have a sentence of their own, or are not settings.
+    private static readonly HashSet<string> DescribedPaths =
+    [
+        "name", "paused", "build", "times.time_zone", "times.cron", "times.every", "times.every_days.days",
+        "times.every_days.at", "times.every_days.anchor", "times.rrule", "times.at", "times.fixed_delay",
+        "times.manual", "times.exclude", "times.calendar", "times.non_business_day", "times.business_day", "job.type",
+        "job.queue", "job.payload", "job.retry.max_attempts", "policy.misfire", "policy.overlap", "policy.late_after",
+        "policy.jitter", "policy.pause_after_failures",
+    ];
+
     /// <summary>Whether the next run's time is unknown because it depends on the end of the active run.</summary>
     public static bool FollowsActiveRun(ScheduleInfo schedule) =>
         schedule is { State: ScheduleState.Active, Running.Count: > 0, RunsLeft: not 0 }
@@ -19,7 +29,13 @@ public static class ScheduleProperties
     public static int? MaxAttemptsOf(RetryPolicy? retry) =>
         retry is not null && retry == retry with { MaxAttempts = retry.MaxAttempts } ? retry.MaxAttempts : null;
 
-    public static IEnumerable<(string Name, string Text)> Of(ScheduleRequest schedule)
+    /// <summary>Lists every setting of a definition.</summary>
+    public static IEnumerable<(string Name, string Text)> Of(ScheduleRequest schedule) =>
+        SentencesOf(schedule).Concat(ScheduleSettings.List(schedule.ToMessage())
+            .Where(static setting => !DescribedPaths.Contains(setting.Path))
+            .Select(static setting => (ScheduleSettings.LabelOf(setting.Path), setting.Text)));
+
+    private static IEnumerable<(string Name, string Text)> SentencesOf(ScheduleRequest schedule)
     {
         var (times, rules, job) = (schedule.Times, schedule.Policy, schedule.Job);
         yield return ("Pattern", $"{RecurrenceText.Of(times)}, {times.TimeZone}");
@@ -47,6 +63,10 @@ public static class ScheduleProperties
                 Misfire.All => "all missed runs start",
                 _ => "the last missed run starts as soon as possible",
             });
+        }
+
+        if (times.FixedDelay is null && (!times.Manual || rules.Overlap == Overlap.AllowAll))
+        {
             yield return ("If still running", rules.Overlap switch
             {
                 Overlap.BufferOne => "one run waits for it to finish",
@@ -60,37 +80,22 @@ public static class ScheduleProperties
 
         if (rules.LateAfter is { } late)
         {
-            yield return ("Late", $"if no run has succeeded {DurationFormat.Short(late)} after it is due");
+            yield return ("Late", $"if no run has succeeded {DurationFormat.Of(late)} after it is due");
         }
 
         if (rules.Jitter is { } spread)
         {
-            yield return ("Jitter", $"starts within {DurationFormat.Short(spread)} after it is due");
+            yield return ("Jitter", $"starts within {DurationFormat.Of(spread)} after it is due");
         }
 
         if (rules.PauseAfterFailures is { } failures)
         {
             yield return ("Auto-pause", $"after {NumberText.Count(failures, "failure")}");
         }
-
-        if (schedule.Runbook is { } runbook)
-        {
-            yield return ("Runbook", runbook);
-        }
-
-        if (schedule.Set is { } set)
-        {
-            yield return ("Set", set);
-        }
-
-        if (schedule.Labels is { Count: > 0 } labels)
-        {
-            yield return ("Labels", string.Join(", ", labels.Select(static label => $"{label.Key}={label.Value}")));
-        }
     }
 
     // The checksum makes a diff show a change in the part that is cut off.
-    private static string Describe(ReadOnlyMemory<byte> payload) =>
+    internal static string Describe(ReadOnlyMemory<byte> payload) =>
         UserText.Short(UserText.Readable(payload)) is var text && text.EndsWith('…')
             ? $"{text} (checksum {Convert.ToHexStringLower(SHA256.HashData(payload.Span), 0, 4)})"
             : text;

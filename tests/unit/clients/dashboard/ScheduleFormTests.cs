@@ -20,23 +20,6 @@ public sealed class ScheduleFormTests
     };
 
     [Fact]
-    public void An_unchanged_form_changes_nothing_and_one_edit_changes_one_setting_whatever_others_have_saved()
-    {
-        var random = new Random(1);
-        for (var i = 0; i < 200; i++)
-        {
-            var (opened, current) = (NewSchedule(random), NewSchedule(random));
-            current = current with { Job = current.Job with { Type = opened.Job.Type } };
-
-            Assert.Equivalent(opened, Save(Open(opened), opened).Result, strict: true);
-            var edited = Save(Open(opened), current, ("type", "new"));
-            Assert.True(edited.Fields.AreValid);
-            Assert.Equivalent(current with { Job = current.Job with { Type = "new" } }, edited.Result, strict: true);
-            Assert.Equal(current.Job.Payload.ToArray(), edited.Result.Job.Payload.ToArray());
-        }
-    }
-
-    [Fact]
     public void A_field_that_both_have_changed_shows_the_other_value_and_a_second_save_replaces_it()
     {
         var current = Daily with { Policy = new() { LateAfter = 2 * Hour } };
@@ -94,43 +77,33 @@ public sealed class ScheduleFormTests
         ScheduleProperties.Of(WithPayload(new string('x', 467) + "a")),
         ScheduleProperties.Of(WithPayload(new string('x', 467) + "b")));
 
+    [Fact]
+    public void The_diff_lists_the_settings_that_a_switch_to_manual_removes()
+    {
+        var end = new DateTimeOffset(2032, 1, 1, 0, 0, 0, TimeSpan.Zero);
+        var schedule = Daily with
+        {
+            Times = Daily.Times with { End = end, DstGap = DstGapPolicy.NextValid },
+            Policy = new() { MaxRuns = 9 },
+        };
+
+        var manual = Save(Open(schedule), schedule, ("often", "manual")).Result;
+
+        Assert.Superset(
+            new HashSet<(string, string)>
+            {
+                ("End", "2032-01-01 00:00:00 UTC"), ("DST gap", "next-valid"), ("Max runs", "9"),
+            },
+            ScheduleProperties.Of(schedule).Except(ScheduleProperties.Of(manual)).ToHashSet());
+    }
+
     private static ScheduleRequest WithPayload(string text) =>
         Daily with { Job = Daily.Job with { Payload = Encoding.UTF8.GetBytes(text) } };
 
-    private static ScheduleRequest NewSchedule(Random random)
-    {
-        T Pick<T>(params T[] values) => values[random.Next(values.Length)];
-        var times = Pick<ScheduleTimes>(
-            new() { Cron = ["0 4 * * *"] },
-            new() { Cron = ["30 17 * * TUE#2"], Calendar = "de", NonBusinessDay = NonBusinessDayPolicy.Next },
-            new() { Cron = ["0 9 * * *"], Calendar = "de", BusinessDay = -1 },
-            new() { Cron = ["1 2 3 4 *", "@daily"], Exclude = ["2031-12-24", "2032-01-01/2032-01-06"] },
-            new() { RRule = ["DTSTART:20260105T090000\r\nRRULE:FREQ=WEEKLY;INTERVAL=2;BYDAY=MO"] },
-            new() { EveryDays = new(14, ["09:00"], "2031-03-01"), DstGap = DstGapPolicy.Skip },
-            new() { FixedDelay = "5m" },
-            new() { Manual = true });
-        return Daily with
-        {
-            Times = times with { TimeZone = Pick("UTC", "Europe/Berlin") },
-            Job = WithPayload(Pick("", "a\r\nb\r\n", "\n a\rb\u2028 ", "\0", new string('x', 900))).Job with
-            {
-                Queue = Pick("", "mail"),
-                Retry = Pick<RetryPolicy?>(null, new() { MaxAttempts = 12 }, new() { Backoff = Hour }),
-            },
-            Policy = new()
-            {
-                Misfire = Pick(Enum.GetValues<Misfire>()),
-                Overlap = Pick(Enum.GetValues<Overlap>()),
-                LateAfter = Pick<TimeSpan?>(null, Hour),
-                Jitter = Pick<TimeSpan?>(null, TimeSpan.FromMilliseconds(1_500)),
-            },
-        };
-    }
-
-    private static ScheduleForm Open(ScheduleRequest schedule) => new(schedule, new FormFields([]), Today);
+    internal static ScheduleForm Open(ScheduleRequest schedule) => new(schedule, new FormFields([]), Today);
 
     // Submits a rendered form as a browser does, which sends every line end as CRLF.
-    private static ScheduleForm Save(ScheduleForm shown, ScheduleRequest current, params (string, string)[] edits)
+    internal static ScheduleForm Save(ScheduleForm shown, ScheduleRequest current, params (string, string)[] edits)
     {
         var sent = new Dictionary<string, StringValues> { ["do"] = "save" };
         foreach (var (hidden, hash) in shown.Fields.Originals)
