@@ -74,6 +74,12 @@ public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemor
     public static BulkStep Sweep(long change, long step, long[] runs, long lastSeq) =>
         new(change, step, runs, ToCursor(lastSeq));
 
+    /// <summary>
+    /// A step of an erasure that rejects all marked records up to a sequence number, because they belong to another
+    /// key. Its cursor is the complement of that number.
+    /// </summary>
+    public static BulkStep LeaveToOtherKey(long change, long step, long lastSeq) => Sweep(change, step, [], ~lastSeq);
+
     /// <summary>A cursor that is a sequence number. No other cursor has its length.</summary>
     public static byte[] ToCursor(long seq)
     {

@@ -48,6 +48,11 @@ internal sealed class ErasureHandler(
         }
 
         var whyOmitted = start.Restrictions.LacksCommandRole ? ResultCode.CommandRoleRequired : ResultCode.JobNotFound;
+        if (BulkStep.FindSeq(step.Cursor) is < 0 and var complement)
+        {
+            (step, whyOmitted) = (step with { Cursor = BulkStep.ToCursor(~complement) }, ResultCode.NotYourKey);
+        }
+
         Array.ForEach(marks.UnmarkOmitted(ns, start.Id, step), _ => Count(whyOmitted));
         return erased;
 

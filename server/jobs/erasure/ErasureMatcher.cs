@@ -15,7 +15,7 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
     private readonly long _keyHash = OriginKeys.Hash(Encoding.UTF8.GetBytes(erasure.StartCommand.Change.Key));
     private readonly Dictionary<string, (long Seq, bool IsMatch)> _originsById = [];
 
-    /// <summary>Whether the erasure applies to a job, a batch or a schedule revision.</summary>
+    /// <summary>Whether a job, a batch or a schedule revision has data of the key.</summary>
     public async ValueTask<bool> MatchesAsync(JobRecord record)
     {
         if (record.Seq == 0 || record.NamespaceId != ns || record is { RecordedChange: { }, ScheduleTemplate: null })
@@ -25,8 +25,19 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
 
         return node.Host.Read(engine => engine.Batches.Find(record.Seq)) is { BelongsToScheduleRun: false } batch
             ? IsOld(record.Seq) && await MatchesBatchAsync(record.Spec, batch)
-            : await MatchesJobAsync(record, MaxAncestorsRead);
+            : await MatchesJobAsync(record, MaxAncestorsRead) || (IsOld(record.Seq) && HasFollowUpOfKey(record.Spec));
     }
+
+    /// <summary>
+    /// Whether a match is a job or a current schedule of another key that only has a follow-up with this key. Records
+    /// cannot be changed, and the erasure must not remove that key's work.
+    /// </summary>
+    public async ValueTask<bool> BelongsToOtherKeyAsync(JobRecord record) =>
+        record.Seq > 0 && HasFollowUpOfKey(record.Spec)
+        && node.Host.Read(engine => record.ScheduleTemplate is null
+            ? engine.Batches.Find(record.Seq) is not { BelongsToScheduleRun: false }
+            : engine.Schedules.Find(ns, record.Id.Span)?.Revision == record.Seq)
+        && !await MatchesJobAsync(record, MaxAncestorsRead);
 
     /// <summary>Whether the erasure's caller lacks the role to remove a record.</summary>
     public bool IsForbidden(JobRecord record) => erasure.StartCommand.Restrictions.LacksCommandRole
@@ -36,23 +47,29 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
     private static string? FindHeader(in JobBody body, string name) =>
         Array.Find(body.Headers, header => header.Key == name).Value;
 
+    // A handler may pass its own headers on to any job. Only the server gives a job an ID of UUID version 8.
+    private static string? FindPredecessorId(in JobRecord job, in JobBody body) =>
+        JobIds.IsUuid(job.Id.Span) && job.Id.Span[14] == '8' ? FindHeader(in body, "sched-parent") : null;
+
+    private static JobSpec[] ReadFollowUps(JobSpec job) =>
+    [
+        .. new[] { job.OnSuccess, job.OnDead }.Where(static bytes => !bytes.IsEmpty)
+            .Select(static bytes => FollowUpTemplate.Read(bytes).Job),
+    ];
+
+    private bool HasFollowUpOfKey(JobSpec job) =>
+        Array.Exists(ReadFollowUps(job), followUp => HasKey(in followUp) || HasFollowUpOfKey(followUp));
+
     private bool IsOld(long seq) => seq <= erasure.LastRunSeqAtStart;
 
     private bool HasKey(in JobSpec spec) => spec.Key.Span.SequenceEqual(_key);
 
     // A batch's follow-up without a key of its own gets the key of the batch's first job.
-    private async ValueTask<bool> MatchesBatchAsync(JobSpec templates, BatchView batch)
-    {
-        JobSpec[] followUps =
-        [
-            .. new[] { templates.OnSuccess, templates.OnDead }.Where(static bytes => !bytes.IsEmpty)
-                .Select(static bytes => FollowUpTemplate.Read(bytes).Job),
-        ];
-        return followUps.Any(followUp => HasKey(in followUp))
-            || (batch.FirstJobSeq > 0 && followUps.Any(static followUp => followUp.Key.IsEmpty)
-                && await node.RecordReader.ReadJobsAsync([batch.FirstJobSeq]) is [{ Seq: > 0 } first]
-                && await MatchesJobAsync(first, MaxAncestorsRead));
-    }
+    private async ValueTask<bool> MatchesBatchAsync(JobSpec templates, BatchView batch) =>
+        HasFollowUpOfKey(templates)
+        || (batch.FirstJobSeq > 0 && ReadFollowUps(templates).Any(static followUp => followUp.Key.IsEmpty)
+            && await node.RecordReader.ReadJobsAsync([batch.FirstJobSeq]) is [{ Seq: > 0 } first]
+            && await MatchesJobAsync(first, MaxAncestorsRead));
 
     // A job from before feature level 3 has no origin keys, so its ancestors are read as far as they are retained. They
     // also tell whether erased work has created a job that is newer than the erasure.
@@ -65,7 +82,7 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
             return true;
         }
 
-        if ((body.Lineage?.ParentId ?? FindHeader(in body, "sched-parent")) is { } originId)
+        if ((body.Lineage?.ParentId ?? FindPredecessorId(in job, in body)) is { } originId)
         {
             var origin = readsLeft > 0 ? await MatchOriginAsync(originId, readsLeft - 1) : default;
             return origin.Seq > 0 && origin.Seq < job.Seq ? origin.IsMatch : isOfKey;

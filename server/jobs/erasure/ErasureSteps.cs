@@ -46,6 +46,7 @@ internal sealed class ErasureSteps(Replica node, BulkView erasure, int maxJobs)
     private async Task<BulkStep> SweepAsync(ErasureMatcher matcher)
     {
         var (runs, bytes, work, lastSeq) = (new List<long>(), 0, 0L, 0L);
+        bool? areOfOtherKey = null;
         bool HasRoom() => bytes < BulkSearch.MaxBytesPerStep && work < maxJobs;
         foreach (var seqs in ListMarked(maxJobs).Chunk(BulkSearch.JobsPerRead).TakeWhile(_ => HasRoom()))
         {
@@ -54,6 +55,14 @@ internal sealed class ErasureSteps(Replica node, BulkView erasure, int maxJobs)
             var records = await node.RecordReader.ReadJobsAsync(seqs);
             for (var i = 0; i < seqs.Length && HasRoom(); i++)
             {
+                // A step has only one reason for the records that it leaves out.
+                var isOfOtherKey = (areLive[i] || !outcomes[i].IsDeleted)
+                    && await matcher.BelongsToOtherKeyAsync(records[i]);
+                if ((areOfOtherKey ??= isOfOtherKey) != isOfOtherKey)
+                {
+                    return CreateStep();
+                }
+
                 var isWhole = records[i].Seq > 0
                     && (areLive[i] || outcomes[i].Seq > 0 || records[i].ScheduleTemplate is not null);
                 if ((isWhole || !node.IsStoreCorrupt) && !(records[i].Seq > 0 && matcher.IsForbidden(records[i])))
@@ -66,7 +75,11 @@ internal sealed class ErasureSteps(Replica node, BulkView erasure, int maxJobs)
             }
         }
 
-        return BulkStep.Sweep(erasure.Number, erasure.AppliedStepCount + 1, [.. runs], lastSeq);
+        return CreateStep();
+
+        BulkStep CreateStep() => areOfOtherKey == true
+            ? BulkStep.LeaveToOtherKey(erasure.Number, erasure.AppliedStepCount + 1, lastSeq)
+            : BulkStep.Sweep(erasure.Number, erasure.AppliedStepCount + 1, [.. runs], lastSeq);
     }
 
     // The engine deletes a schedule with all its runs in one log entry.

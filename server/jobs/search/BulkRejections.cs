@@ -51,8 +51,11 @@ internal static class BulkRejections
     private static V1.BulkRejection DescribeUnerased(Engine.BulkRejection rejection)
     {
         var message = Describe(rejection);
+        message.Reason = rejection.Code == ResultCode.NotYourKey ? "FOLLOW_UP_OF_OTHER_KEY" : message.Reason;
         message.Message = rejection.Code switch
         {
+            ResultCode.NotYourKey => "These jobs or schedules have another key, but contain a follow-up with this key. "
+                + "Change the schedules, and delete the jobs or let their retention end. Then repeat the erasure.",
             ResultCode.InvalidState => "These jobs are children whose results a parent that was not erased still "
                 + "needs. Repeat the erasure once that parent has succeeded, or was cancelled or deleted.",
             ResultCode.CommandRoleRequired => "These jobs, schedules or batches run a command or lead to one. Repeat "

@@ -50,6 +50,45 @@ public sealed class ErasureApiTests
     }
 
     [Fact]
+    public async Task A_job_of_another_key_with_a_copied_header_of_a_follow_up_stays()
+    {
+        await using var node = await FamilyNode.StartAsync();
+        await node.Admin.MustAsync("POST /v1/jobs", "{'id': 'p', 'type': 't', 'key': 'a'}");
+        await node.Admin.MustAsync(
+            "POST /v1/jobs", "{'id': 'other', 'type': 't', 'key': 'b', 'headers': {'sched-parent': 'p'}}");
+
+        await EraseAsync(node);
+
+        Assert.Equal(["other"], await ListIdsAsync(node));
+    }
+
+    [Fact]
+    public async Task Follow_ups_with_the_key_in_the_work_of_another_key_are_reported_until_that_work_is_gone()
+    {
+        await using var node = await FamilyNode.StartAsync();
+        const string Carrier = "'type': 't', 'key': 'b', 'on_success': {'type': 't', 'on_dead': "
+            + "{'type': 't', 'key': 'a', 'payload': 'secret'}}";
+        await node.Admin.MustAsync("POST /v1/jobs", "{'id': 'before', 'type': 't', 'key': 'a'}");
+        await node.Admin.MustAsync("POST /v1/jobs", $"{{'id': 'carrier', {Carrier}}}");
+        await node.Admin.MustAsync("POST /v1/jobs", "{'id': 'after', 'type': 't', 'key': 'a'}");
+        await PutScheduleAsync(Carrier);
+
+        var rejection = Assert.Single((await EraseAsync(node))["rejections"]!.AsArray())!;
+
+        Assert.Equal(("FOLLOW_UP_OF_OTHER_KEY", "2"), ($"{rejection["reason"]}", $"{rejection["count"]}"));
+        Assert.Equal(["carrier"], await ListIdsAsync(node));
+
+        await node.Admin.MustAsync("POST /v1/jobs:delete", "{'ids': ['carrier']}");
+        await PutScheduleAsync("'type': 't'");
+        Assert.Empty((await EraseAsync(node))["rejections"]!.AsArray());
+        var changes = await node.Admin.MustAsync("GET /v1/schedules:changes");
+        Assert.DoesNotContain("secret", $"{changes}", StringComparison.Ordinal);
+
+        Task PutScheduleAsync(string job) => node.Admin.MustAsync(
+            "POST /v1/schedules", "{'schedules': {'name': 's', 'manual': true, 'job': {" + job + "}}}");
+    }
+
+    [Fact]
     public async Task Jobs_from_before_the_upgrade_are_found_through_their_ancestors()
     {
         await using var node = await FamilyNode.StartAsync(FeatureLevels.Version1);
