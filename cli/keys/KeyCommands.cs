@@ -123,7 +123,8 @@ internal sealed class KeyCommands(GlobalOptions globals, CliEnvironment environm
             cancellationToken: stop));
 
     private Command NewUnset() => NewForKey(
-        new Command("unset", "Removes a key's override, so that the queue's per-key limits apply."), RemoveOverrideAsync);
+        new Command("unset", "Removes a key's override, so that the queue's per-key limits apply."),
+        RemoveOverrideAsync);
 
     private Command NewPause()
     {

@@ -118,14 +118,14 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
         }
     }
 
-    // States, steps and signals end before their run's other records. So does the large result of a deleted job.
+    // States, steps and signals end before their run's other records. So do all values of a deleted job.
     private void MarkObsoleteValues()
     {
         foreach (var keys in _valueBytesByKey.Keys.Chunk(RunsPerBatch))
         {
-            var saved = Array.FindAll(keys, static key => key.Kind != ValueKind.Result);
+            var saved = Array.FindAll(keys, static key => !key.LastsWithJob);
             var results = Array.FindAll(
-                keys, key => key.Kind == ValueKind.Result && !ObsoleteRecords.RunSeqs.Contains(key.RunSeq));
+                keys, key => key.LastsWithJob && !ObsoleteRecords.RunSeqs.Contains(key.RunSeq));
             var (areNeeded, outcomes) = (liveness.AreValuesNeeded(saved), new OutcomeRecord[results.Length]);
             reader.ReadOutcomes(Array.ConvertAll(results, static key => key.RunSeq), outcomes);
             var deleted = results.Where((_, i) => outcomes[i].IsDeleted);

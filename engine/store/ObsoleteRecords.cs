@@ -18,7 +18,7 @@ internal readonly record struct ObsoleteRecords(HashSet<long> RunSeqs, HashSet<R
         key.IsJob || key.IsOutcome ? key.Seq
         : key.IsName ? NameRecordLayout.SeqOf(value)
         : key.IsAttempt ? AttemptRecordLayout.SeqOf(value)
-        : key is { IsValue: true, Value.Kind: ValueKind.Result } ? key.Value.RunSeq
+        : key is { IsValue: true, Value.LastsWithJob: true } ? key.Value.RunSeq
         : 0;
 
     public bool IsDeleted(ref RecordKey key, ref SpanByte value) =>

@@ -49,6 +49,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
             Unaffected = unaffected,
             Command = command,
             IsSilenced = alert.IsSilenced,
+            ExampleJob = alert.Key.Kind == DependentsBlocked ? alert.Cause : "",
         };
     }
 
@@ -75,7 +76,8 @@ internal sealed class AlertFormatter(RelativeTimes times)
         alert.Key.Kind switch
         {
             QueueFailing => (
-                $"All jobs in queue '{subject}' are failing. {FormatJobCount(alert.Count)} failed: {alert.Cause}",
+                $"All jobs in queue '{subject}' are failing. {FormatJobCount(alert.Count)} failed. "
+                    + $"The latest error: {alert.Cause}",
                 DescribeRetries(alert),
                 ShellCommand.Of(ns, "job requeue --failed", ("--queue", subject)) + FormatSpreadOverOption(alert)),
             QueueWithoutWorkers => (
@@ -91,7 +93,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 "They run normally. No action is needed unless they were submitted by mistake.",
                 ShellCommand.Of(ns, "job list", ("--queue", subject))),
             JobsFailing => (
-                $"{FormatJobCount(alert.Count)} of type '{subject}' failed repeatedly: {alert.Cause}",
+                $"{FormatJobCount(alert.Count)} of type '{subject}' failed repeatedly. The latest error: {alert.Cause}",
                 $"{DescribeRetries(alert)} Jobs of other types succeed.",
                 ShellCommand.Of(ns, "job requeue --failed", ("--type", subject)) + FormatSpreadOverOption(alert)),
             NoHandler => (

@@ -37,6 +37,8 @@ internal sealed class AuditLogReader(Replica node)
         var recent = changes.TakeWhile(change => Times.ToMsRoundedUp(change.At) >= sinceMs).ToList();
         page.Events.Add(recent.Where(change =>
             change.By.Contains(request.Caller, StringComparison.OrdinalIgnoreCase)
+            && (request.Name.Length == 0 || change.Names.Contains(request.Name))
+            && (request.Action == V1.AuditAction.Unspecified || change.Action == request.Action)
             && principal.HasRole(change.Namespace.Length == 0 ? Role.Admin : Role.Read, change.Namespace)));
         page.NextPageToken = next is { } nextCursor && recent.Count == changes.Count ? nextCursor.ToPageToken() : "";
         return page;

@@ -65,7 +65,8 @@ internal sealed partial class JobEndpoint
             ThrowIf(FieldValidator.ValidateName("unique_key", request.UniqueKey));
             var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
-            var job = await _jobLookup.FindJobByUniqueKeyAsync(ns, request.UniqueKey, epoch, context)
+            var job = await _jobLookup.FindJobByUniqueKeyAsync(
+                ns, request.UniqueKey, request.IncludeFinished, epoch, context)
                 ?? throw UniqueKeyNotHeld(request.UniqueKey).ToException();
             job.Revision = index;
             return job;

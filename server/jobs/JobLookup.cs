@@ -21,14 +21,14 @@ internal sealed class JobLookup(Replica node)
         await _messageBuilder.BuildIfVisibleAsync(
             await FindRecordAsync(ns, id), new JobMapper(epochUnixMs, ns), context);
 
-    /// <summary>Finds the unfinished job that holds a unique key; null if there is none for this caller.</summary>
+    /// <summary>Finds the last job that took a unique key; null if there is none for this caller.</summary>
     public async Task<Job?> FindJobByUniqueKeyAsync(
-        string ns, string uniqueKey, long epochUnixMs, ServerCallContext context)
+        string ns, string uniqueKey, bool includesFinished, long epochUnixMs, ServerCallContext context)
     {
         var (number, hashKey) = FindNamespace(ns);
         var key = JobIds.HashUniqueKey(hashKey, number, Encoding.UTF8.GetBytes(uniqueKey));
         var seq = (await node.RecordReader.ReadNameAsync(key)).JobSeq;
-        return seq > 0 && node.Host.Read(engine => engine.Runs.IsLive(seq))
+        return seq > 0 && (includesFinished || node.Host.Read(engine => engine.Runs.IsLive(seq)))
             ? await _messageBuilder.BuildIfVisibleAsync(
                 await node.RecordReader.ReadJobAsync(seq), new JobMapper(epochUnixMs, ns), context)
             : null;

@@ -84,7 +84,7 @@ internal sealed class CorruptionCheckingReader(
     private async Task<ValueRecord[]> ReadOrThrowIfLostAsync(ValueKey[] keys, int maxBytes)
     {
         var values = await store.ReadValuesAsync(keys, maxBytes);
-        var lost = keys.Where((key, i) => values[i].Key == default && key.Kind != ValueKind.Result)
+        var lost = keys.Where((key, i) => values[i].Key == default && !key.LastsWithJob)
             .FirstOrDefault(key => host.Read(engine => engine.SavedStates.MustKeep(key)));
         return lost == default ? values : throw CorruptRecordException.ForMissingValue(lost);
     }

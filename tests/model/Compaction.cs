@@ -22,7 +22,7 @@ internal static class Compaction
         Remove(tables.Names, name => gone.Contains(((NameRecord)name).JobSeq));
         Remove(tables.Attempts, attempt => gone.Contains(((AttemptRecord)attempt).RunSeq));
         Remove(tables.Values, value => ((ValueRecord)value).Key is var key
-            && (key.Kind == ValueKind.Result ? gone.Contains(key.RunSeq) : !engine.SavedStates.MustKeep(key)));
+            && (key.LastsWithJob ? gone.Contains(key.RunSeq) : !engine.SavedStates.MustKeep(key)));
     }
 
     private static bool IsSeen(InMemoryRecordTables tables, JobEngine engine, long seq) =>

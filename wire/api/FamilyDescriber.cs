@@ -50,7 +50,9 @@ public static class FamilyDescriber
         var others = CountFailed(group) - dead - unknown;
         string[] sentences =
         [
-            $"This job's children in '{group.Name}' have not all succeeded.",
+            CountOf(JobState.Succeeded) == group.Count
+                ? $"This job's children in '{group.Name}' have since succeeded. Requeue it to continue."
+                : $"This job's children in '{group.Name}' have not all succeeded.",
             dead == 0 ? "" : $"Requeuing it also requeues {Children(dead, "dead")}, and waits for the new outcomes.",
             unknown == 0 ? "" : $"A requeue skips {Children(unknown, "unknown")}, which may have run already. "
                 + "Check and requeue unknown children first, or this job fails again.",

@@ -40,6 +40,12 @@ internal sealed partial class FamilyTable
         .Select(child => child.ToView(group))
         .Where(static child => child.State is not (RunState.None or RunState.Succeeded));
 
+    /// <summary>Summarizes the groups of a job that can run again; null for a job without saved state.</summary>
+    public ChildrenSummary? Summarize(long parent) => savedStates.Find(parent) is not { } row ? null : new(
+        row.Generation > 0,
+        Array.ConvertAll(ListGroups(parent), group => new GroupSummary(
+            group.Name, FindSeq(group, 0), FindSeq(group, group.CreatedCount - 1), group.Current)));
+
     /// <summary>Adds a group's next child, which takes its part of the parent's reservation.</summary>
     /// <param name="request">The child, which must have passed the checks of <see cref="ChildRef"/>.</param>
     /// <param name="job">Its record.</param>
@@ -68,6 +74,9 @@ internal sealed partial class FamilyTable
             Replace(_groups[child.Group], child, child with { Error = default, FixedError = default });
         }
     }
+
+    private long FindSeq(ChildGroupView group, int index) =>
+        _children.TryGetValue((group.Number, index), out var child) ? child.Seq : 0;
 
     private IEnumerable<ChildRow> ListChildren(SortedSet<(long Group, int Index)> index, ChildGroupView group) =>
         index.GetViewBetween((group.Number, 0), (group.Number, int.MaxValue)).Select(key => _children[key]);

@@ -121,12 +121,13 @@ internal sealed partial class RunHistory
         }
     }
 
-    private void AppendToPage(in OutcomeRecord outcome, long previous)
+    private void AppendToPage(in OutcomeRecord outcome, long previous, int? keyTag)
     {
         var state = outcome.IsDeleted ? RunState.None : outcome.State;
         var isKeptLonger = outcome.RetentionHours > queues[outcome.QueueId].Retention.GetRetentionHours(outcome.State);
         var reference = new OutcomeRef(
             outcome.Seq, state, outcome.QueueId, previous == 0 ? 0 : LastOutcomeNumber - previous, isKeptLonger);
+        reference = entry.Rules.IndexesKeysAndChildren ? reference.WithKeyTag(keyTag) : reference;
         _openPageOutcomes.Append(new Ticket(reference.High, reference.Low));
         if (LastOutcomeNumber % OutcomePage.OutcomesPerPage == 0)
         {

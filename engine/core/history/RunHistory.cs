@@ -117,7 +117,9 @@ internal sealed partial class RunHistory(
         batches.RecordOutcome(
             outcome.Seq, outcome.State, entry.SteadyMs + (outcome.RetentionHours * RetentionPolicy.HourMs),
             neverExpires);
-        AppendToPage(in outcome, previous);
+
+        // The key of a dead run, whose outcome is being replaced, is no longer in memory.
+        AppendToPage(in outcome, previous, runs.IsLive(outcome.Seq) ? runs.GetKeyTag(outcome.Seq) : null);
         return LastOutcomeNumber;
     }
 
@@ -146,7 +148,8 @@ internal sealed partial class RunHistory(
             families.OnOutcome(run, queue.NamespaceNumber, RunState.Succeeded, default);
             batches.RecordOutcome(run, RunState.Succeeded, successes.ExpiresAtMs);
             AppendToPage(
-                new OutcomeRecord { Seq = run, State = RunState.Succeeded, QueueId = queue.Number }, previous: 0);
+                new OutcomeRecord { Seq = run, State = RunState.Succeeded, QueueId = queue.Number }, previous: 0,
+                KeyTags.None);
         }
 
         PurgeExpiredPayloads(queue, successes.RunSeqs.Length * MaxPurgesPerOutcome);
@@ -286,8 +289,21 @@ internal sealed partial class RunHistory(
 
         RetainPayload(queue, in outcome);
         ReportFinishedJob(outcome.Seq, WaitRules.GetStatus(in outcome));
+        StoreChildren(queue, in outcome);
         families.OnOutcome(outcome.Seq, queue.NamespaceNumber, outcome.State, outcome.ResultOrError.Span);
         PurgeExpiredPayloads(queue, MaxPurgesPerOutcome);
+    }
+
+    // A job that cannot run again is about to lose its groups.
+    private void StoreChildren(QueueState queue, in OutcomeRecord outcome)
+    {
+        if (outcome is { HasChildren: true, IsDeleted: false } && !outcome.State.IsFinalFailure()
+            && entry.Rules.IndexesKeysAndChildren && families.Summarize(outcome.Seq) is { } summary)
+        {
+            var bytes = summary.ToBytes();
+            reads.Put(new ValueRecord(new ValueKey(outcome.Seq, ValueKind.Children), bytes));
+            FindNamespaceHistory(queue)?.Charge(bytes.Length, entry.SteadyMs, outcome.RetentionHours);
+        }
     }
 
     // Outcomes are read by the thousand, so they must stay small.

@@ -137,5 +137,11 @@ public static class RuleTable
 
         /// <summary>A bulk step also reads schedules' records, and a job's body names its origins' keys.</summary>
         public bool ErasesKeys => rules >= Rules.Rc3;
+
+        /// <summary>A cancel keeps the last lease of a running or dead job as an attempt record.</summary>
+        public bool KeepsAttemptOfCancelledJob => rules >= Rules.Rc3;
+
+        /// <summary>History pages have key tags, and a finished parent has a record of its children.</summary>
+        public bool IndexesKeysAndChildren => rules >= Rules.Rc3;
     }
 }

@@ -114,6 +114,12 @@ public sealed class BacklogQueries
             return new BlockedRun(BlockReason.Paused);
         }
 
+        // A pause comes before the queue's limits, because the key's runs would not start when those allow it.
+        if (queue.GetKeySettings(keyHash).IsPaused)
+        {
+            return new BlockedRun(BlockReason.KeyPaused);
+        }
+
         if (!queue.Limits.WholeQueue.HasCapacityFor(queue.LeasedCount))
         {
             return new BlockedRun(BlockReason.QueueConcurrency) { LeasedCount = queue.LeasedCount };

@@ -31,6 +31,9 @@ public sealed class FamilyQueries
     /// <summary>A job's groups, oldest first: at most <see cref="Limits.MaxGroupsPerJob"/>.</summary>
     public IReadOnlyList<ChildGroupView> ListGroups(long parentSeq) => _families.ListGroups(parentSeq);
 
+    /// <inheritdoc cref="FamilyTable.Summarize"/>
+    public ChildrenSummary? Summarize(long parentSeq) => _families.Summarize(parentSeq);
+
     /// <summary>A job's ancestors, from the root to its parent.</summary>
     public IReadOnlyList<long> ListAncestors(long seq) => _families.GetPath(seq)[..^1];
 

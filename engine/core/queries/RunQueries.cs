@@ -23,6 +23,13 @@ public sealed class RunQueries
     /// </summary>
     public long FindNextLiveSeq(long afterSeq) => _runs.FindNextLiveSeq(afterSeq);
 
+    /// <summary>The queue and key tag of a live run that has a fairness key; otherwise zeros.</summary>
+    public (uint Queue, int Tag) GetKeyTag(long seq) => !_runs.TryGetOptionSlot(seq, out var optionSlot)
+        ? default
+        : (_runs.TryGetSlot(seq, out var slot)
+            ? _runs.PeekRow(slot).QueueId
+            : _runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId, _runs.GetKeyTag(seq));
+
     /// <summary>Returns the live run for a job record. Its state is None if the run is not live.</summary>
     public RunView GetView(in JobRecord job) => _runLookup.GetView(in job);
 

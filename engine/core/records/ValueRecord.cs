@@ -17,9 +17,13 @@ public readonly record struct ValueRecord(ValueKey Key, ReadOnlyMemory<byte> Val
 /// <summary>Identifies a <see cref="ValueRecord"/>. A key that has become obsolete is never used again.</summary>
 /// <param name="RunSeq">The job.</param>
 /// <param name="Kind">What the value is.</param>
-/// <param name="Generation">See <see cref="SavedStateView.Generation"/>; 0 for a result.</param>
+/// <param name="Generation">See <see cref="SavedStateView.Generation"/>; 0 for a finished job.</param>
 /// <param name="Index">The position among the job's steps or signals; otherwise 0.</param>
-public readonly record struct ValueKey(long RunSeq, ValueKind Kind, int Generation = 0, int Index = 0);
+public readonly record struct ValueKey(long RunSeq, ValueKind Kind, int Generation = 0, int Index = 0)
+{
+    /// <summary>Whether the value lasts as long as its job, and not only while the job can run again.</summary>
+    public bool LastsWithJob => Kind is ValueKind.Result or ValueKind.Children;
+}
 
 /// <summary>The kinds of <see cref="ValueRecord"/>. The values are persisted.</summary>
 public enum ValueKind : byte
@@ -32,8 +36,11 @@ public enum ValueKind : byte
     Step = 2,
     Signal = 3,
 
-    /// <summary>A result that is too large for its outcome. It lasts as long as its job.</summary>
+    /// <summary>A result that is too large for its outcome.</summary>
     Result = 4,
+
+    /// <summary>The <see cref="ChildrenSummary"/> of a job that cannot run again.</summary>
+    Children = 5,
 }
 
 /// <summary>How far a step has got. The values are persisted; 1 to 3 are also the API's.</summary>

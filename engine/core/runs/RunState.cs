@@ -70,4 +70,7 @@ public enum AttemptOutcome : byte
 
     /// <summary>The handler saved its state and waits for other jobs.</summary>
     Suspended = 9,
+
+    /// <summary>The job was cancelled without waiting for its handler.</summary>
+    Cancelled = 10,
 }

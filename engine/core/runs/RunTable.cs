@@ -108,6 +108,11 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     public long GetScheduleId(long seq) =>
         TryGetOptionSlot(seq, out var optionSlot) ? OptionRows.GetReadOnly(optionSlot).ScheduleId : 0;
 
+    /// <summary>The tag of a live run's fairness key in its current queue.</summary>
+    public int GetKeyTag(long seq) => TryGetOptionSlot(seq, out var optionSlot)
+        ? KeyTags.FromHash(OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash)
+        : KeyTags.None;
+
     public void MarkLive(long seq)
     {
         Invariant.Holds(!LiveSeqs[seq]);

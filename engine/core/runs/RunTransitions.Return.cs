@@ -88,7 +88,30 @@ internal sealed partial class RunTransitions
     /// <param name="isFailure">Whether the run counts as failed although its outcome normally is no failure.</param>
     private void EndAttempt(int slot, AttemptOutcome outcome, ReadOnlyMemory<byte> detail, bool isFailure = false)
     {
+        RecordAttempt(slot, outcome, detail);
         ref readonly var row = ref runs[slot];
+        if (isFailure || outcome is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut)
+        {
+            queues.RecordFailure(queues[row.QueueId], row.Seq);
+            queues[row.QueueId].LiveFailedCount += runs.MarkFailed(slot) ? 1 : 0;
+        }
+        else if (outcome is AttemptOutcome.Snoozed or AttemptOutcome.RateLimited or AttemptOutcome.Suspended)
+        {
+            ClearFailure(slot);
+        }
+
+        ref var changed = ref runs.EditRow(slot);
+        changed.MayHaveStarted |= outcome is not (AttemptOutcome.Released or AttemptOutcome.Unsupported);
+        changed.HasLostLease |= outcome.IsInDoubt(entry.Rules);
+        changed.LostWorkerCount +=
+            outcome == AttemptOutcome.WorkerLost && changed.LostWorkerCount < byte.MaxValue ? (byte)1 : (byte)0;
+
+        leases.RemoveLeases(slot);
+    }
+
+    private void RecordAttempt(int slot, AttemptOutcome outcome, ReadOnlyMemory<byte> detail)
+    {
+        ref var row = ref runs.EditRow(slot);
         Invariant.Holds(row.State == RunState.Leased);
         Invariant.Holds(row.LeaseToken != 0);
         reads.Put(new AttemptRecord
@@ -103,24 +126,7 @@ internal sealed partial class RunTransitions
             ErrorMessage = detail,
         });
         history.ChargeAttempt(queues[row.QueueId], detail.Length);
-        if (isFailure || outcome is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut)
-        {
-            queues.RecordFailure(queues[row.QueueId], row.Seq);
-            queues[row.QueueId].LiveFailedCount += runs.MarkFailed(slot) ? 1 : 0;
-        }
-        else if (outcome is AttemptOutcome.Snoozed or AttemptOutcome.RateLimited or AttemptOutcome.Suspended)
-        {
-            ClearFailure(slot);
-        }
-
-        ref var changed = ref runs.EditRow(slot);
-        changed.LastAttemptToken = changed.LeaseToken;
-        changed.MayHaveStarted |= outcome is not (AttemptOutcome.Released or AttemptOutcome.Unsupported);
-        changed.HasLostLease |= outcome.IsInDoubt(entry.Rules);
-        changed.LostWorkerCount +=
-            outcome == AttemptOutcome.WorkerLost && changed.LostWorkerCount < byte.MaxValue ? (byte)1 : (byte)0;
-
-        leases.RemoveLeases(slot);
+        row.LastAttemptToken = row.LeaseToken;
     }
 
     /// <summary>Revokes the fencing token, so that all further acks from the worker are rejected.</summary>

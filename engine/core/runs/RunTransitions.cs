@@ -237,7 +237,13 @@ internal sealed partial class RunTransitions(
         var wasPending = history.InvalidateOutcome(
             in outcome, isDismissed: entry.Rules.DismissesOnlyById ? isCancelById : state == RunState.Cancelled);
         var hasFollowedUp = state == RunState.Dead && outcome.HasOnDead && !wasPending;
-        WriteOutcome(outcome with { State = state, OnDeadOutcomeSeq = hasFollowedUp ? outcome.ClusterOutcomeSeq : 0 });
+        var keepsAttempt = state == RunState.Cancelled && !outcome.IsDeleted && entry.Rules.KeepsAttemptOfCancelledJob;
+        WriteOutcome(outcome with
+        {
+            State = state,
+            OnDeadOutcomeSeq = hasFollowedUp ? outcome.ClusterOutcomeSeq : 0,
+            LastAttemptToken = keepsAttempt ? history.SaveLastAttempt(in outcome) : outcome.LastAttemptToken,
+        });
         ready.BlockOrReleaseKey(outcome.Seq, state);
         scheduleRuns.RecordFinishedBatches();
     }
@@ -270,6 +276,11 @@ internal sealed partial class RunTransitions(
     /// </summary>
     public void CancelNow(int slot, bool isDeleted = false)
     {
+        if (runs[slot].State == RunState.Leased && !isDeleted && entry.Rules.KeepsAttemptOfCancelledJob)
+        {
+            RecordAttempt(slot, AttemptOutcome.Cancelled, default);
+        }
+
         RevokeIfLeased(slot);
         FinishRun(slot, RunState.Cancelled, default, isDeleted: isDeleted);
     }

@@ -49,6 +49,15 @@ internal sealed class FamilyReader(Replica node)
         return page;
     }
 
+    /// <summary>
+    /// Summarizes a job's groups, from the engine or else the store. Null if the job has no children, or finished below
+    /// feature level 3, or was deleted.
+    /// </summary>
+    public static async Task<ChildrenSummary?> ReadSummaryAsync(Replica node, long seq) =>
+        node.Host.Read(engine => engine.Families.Summarize(seq))
+        ?? (await node.RecordReader.ReadValuesAsync([new ValueKey(seq, ValueKind.Children)])
+            is [{ Key.RunSeq: > 0 } record] ? ChildrenSummary.FromBytes(record.Value) : null);
+
     /// <summary>Adds a job's groups. Of children that the caller cannot see, it adds only the counts.</summary>
     /// <param name="message">The job, with its own wait reason.</param>
     /// <param name="seq">The job's sequence number.</param>
@@ -56,6 +65,13 @@ internal sealed class FamilyReader(Replica node)
     /// <param name="explainAsync">Returns the wait reason of a child; empty if the caller cannot see it.</param>
     public async Task AddGroupsAsync(Job message, long seq, Caller caller, Func<long, Task<string>> explainAsync)
     {
+        if (message is { State: JobState.Succeeded, Deleted: false })
+        {
+            message.Children.Add(
+                (await ReadSummaryAsync(node, seq))?.Groups.TakeLast(MaxGroupsListed).Select(ToMessage) ?? []);
+            return;
+        }
+
         var (groups, awaited) = node.Host.Read(engine => (
             engine.Families.ListGroups(seq).TakeLast(MaxGroupsListed).ToArray(),
             FamilyWaitReason.FindAwaitedGroup(engine, seq)?.Number));
@@ -89,10 +105,13 @@ internal sealed class FamilyReader(Replica node)
             return (null, [], 0);
         }
 
-        var counts = group.Counts;
+        var counts = group.Current;
         var live = counts.Live == 0 ? [] : engine.Families.ListLiveChildren(group, Limits.MaxChildrenPerGroup);
         var hasFailures = counts.Total > counts.Live + counts.Succeeded;
-        var failures = hasFailures ? engine.Families.ListFailures(group, MaxFailuresListed) : [];
+
+        // A finished group would report the outcomes that its parent has seen, although a child may have run since.
+        var current = group with { Stage = GroupStage.Running };
+        var failures = hasFailures ? engine.Families.ListFailures(current, MaxFailuresListed) : [];
         var message = new ChildGroup
         {
             Name = group.Name,
@@ -105,6 +124,14 @@ internal sealed class FamilyReader(Replica node)
             message, [.. failures.Select(child => (child.Seq, ToFailure(engine, group, child)))],
             live.FirstOrDefault(static child => child.State != RunState.Leased).Seq);
     }
+
+    private static ChildGroup ToMessage(GroupSummary group) => new()
+    {
+        Name = group.Name,
+        Count = group.Counts.Total,
+        Finished = true,
+        States = { ToStateCounts(group.Counts, []) },
+    };
 
     private static IEnumerable<StateCount> ToStateCounts(
         ChildCounts counts, IReadOnlyList<(long Seq, RunState State)> live)

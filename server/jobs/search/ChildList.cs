@@ -3,7 +3,7 @@ using Sched.Engine.Applier;
 namespace Sched.Server.Jobs;
 
 /// <summary>
-/// The children of a parent that can run again, in submission order. The cursor has the last child's sequence number,
+/// The children or descendants of a parent, in submission order. The cursor has the last child's sequence number,
 /// so if the engine forgets the children during a search, the search continues with all jobs up to that child.
 /// </summary>
 internal sealed class ChildList(EngineHost host, JobCondition condition, bool isLive) : IRunList
@@ -11,7 +11,7 @@ internal sealed class ChildList(EngineHost host, JobCondition condition, bool is
     /// <summary>Whether a search for finished jobs uses this list. Other lists have other cursors.</summary>
     public static bool ListsFinishedJobs(JobCondition condition, SearchCursor cursor) =>
         cursor is { ListIndex: 1, PrimaryPosition: > 0 }
-            ? condition.OnlyDirectChildren && cursor.TertiaryPosition > 0
+            ? condition.ParentId.Length > 0 && cursor.TertiaryPosition > 0
             : condition.ChildSeqs is not null;
 
     public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)

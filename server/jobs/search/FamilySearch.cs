@@ -1,10 +1,20 @@
+using Sched.Engine;
 using Sched.Server.Membership;
 
 namespace Sched.Server.Jobs;
 
-/// <summary>Finds the descendants of a job. They were all submitted after it, so older jobs are not scanned.</summary>
+/// <summary>
+/// Finds the descendants of a job through its groups. If they are unknown or too large, the search scans all jobs that
+/// were submitted after it.
+/// </summary>
 internal static class FamilySearch
 {
+    private const int MaxChildrenListed = 2 * Limits.MaxChildrenPerJob;
+
+    // Each request reads their outcomes, to find the parents among them.
+    private const int MaxDescendantsListed = 20_000;
+    private const int OutcomesPerRead = 256;
+
     /// <summary>Narrows a search for descendants to the job that has the parent's ID now, if there is one.</summary>
     public static async Task NarrowConditionAsync(Replica node, JobCondition condition, string ns)
     {
@@ -16,7 +26,7 @@ internal static class FamilySearch
 
         condition.ParentSeq = parent.Seq;
         condition.MinJobSeq = Math.Max(condition.MinJobSeq, parent.Seq + 1);
-        condition.ChildSeqs = condition.OnlyDirectChildren ? ListChildren(node, parent.Seq) : null;
+        condition.ChildSeqs = await ListDescendantsAsync(node, parent.Seq, condition.OnlyDirectChildren);
 
         // Once time has been set back, a descendant may have finished before its ancestor was submitted.
         if (node.Host.Read(static engine => engine.Clock.RewindCount) == 0)
@@ -25,23 +35,45 @@ internal static class FamilySearch
         }
     }
 
-    // Returns null unless the engine knows all children. It forgets those from before the parent started over.
-    private static long[]? ListChildren(Replica node, long parent)
+    // Lists the descendants, and some jobs that were submitted between them. Returns null unless all are known.
+    private static async Task<long[]?> ListDescendantsAsync(Replica node, long root, bool onlyChildren)
     {
-        var groups = node.Host.Read(engine =>
-            engine.SavedStates.Find(parent) is { Generation: 0 } ? engine.Families.ListGroups(parent).ToArray() : []);
-        var seqs = new List<long>();
-        foreach (var group in groups)
+        var found = new HashSet<long>();
+        for (long[] parents = [root]; parents.Length > 0;)
         {
-            var children = node.Host.Read(engine => engine.Families.ListChildren(group, 0, group.CreatedCount));
-            if (children.Count < group.CreatedCount)
+            var children = new List<long>();
+            foreach (var parent in parents)
             {
-                return null;
+                if (await FamilyReader.ReadSummaryAsync(node, parent) is not { HasStartedOver: false } summary
+                    || found.Count + summary.Groups.Sum(static group => group.LastSeq - group.FirstSeq)
+                        > (onlyChildren ? MaxChildrenListed : MaxDescendantsListed))
+                {
+                    return null;
+                }
+
+                children.AddRange(summary.Groups.Where(static group => group.FirstSeq > 0)
+                    .SelectMany(static group => Enumerable.Sequence(group.FirstSeq, group.LastSeq, 1))
+                    .Where(found.Add));
             }
 
-            seqs.AddRange(children.Select(static child => child.Seq));
+            parents = onlyChildren ? [] : await ListPossibleParentsAsync(node, [.. children]);
         }
 
-        return seqs.Count == 0 ? null : [.. seqs.Order()];
+        return found.Count == 0 ? null : [.. found.Order()];
+    }
+
+    // A job without an outcome may have expired before its own children.
+    private static async Task<long[]> ListPossibleParentsAsync(Replica node, long[] seqs)
+    {
+        var (parents, finished) = node.Host.Read(engine => (
+            Array.FindAll(seqs, seq => engine.Runs.IsLive(seq) && engine.SavedStates.Find(seq)?.HasChildren == true),
+            Array.FindAll(seqs, seq => !engine.Runs.IsLive(seq))));
+        foreach (var chunk in finished.Chunk(OutcomesPerRead))
+        {
+            var outcomes = await node.RecordReader.ReadOutcomesAsync(chunk);
+            parents = [.. parents, .. chunk.Where((_, i) => outcomes[i] is { Seq: 0 } or { HasChildren: true })];
+        }
+
+        return parents;
     }
 }

@@ -110,11 +110,12 @@ internal sealed class HistoryPages(Replica node)
         return low;
     }
 
-    /// <summary>Returns, for each outcome, whether its state and queue match the condition.</summary>
+    /// <summary>Returns, for each outcome, whether its key tag, state and queue match the condition.</summary>
     public bool[] MatchOutcomes(OutcomeRef[] outcomes, JobCondition condition) =>
         node.Host.Read(engine => Array.ConvertAll(
             outcomes,
-            outcome => outcome.State != RunState.None
+            outcome => condition.Key?.MayMatch(outcome) != false
+                && outcome.State != RunState.None
                 && condition.MatchesState(outcome.State)
                 && condition.MatchesQueue(outcome.QueueNumber, engine)));
 }

@@ -54,6 +54,9 @@ internal sealed class JobCondition
     /// <summary>If they are known, the only jobs that can match, in ascending order. Never empty.</summary>
     public long[]? ChildSeqs { get; set; }
 
+    /// <summary>Null unless the filter has a fairness key.</summary>
+    public KeyMatcher? Key { get; private init; }
+
     /// <summary>The ID prefix; empty for all jobs.</summary>
     public string IdPrefix => _filter.IdPrefix;
 
@@ -140,6 +143,7 @@ internal sealed class JobCondition
         {
             BatchId = batch?.Number,
             QueueIds = queues,
+            Key = filter.Key.Length == 0 ? null : new KeyMatcher(filter.Key, engine.HashKey),
             SearchesJobResults = searchesResults,
             StateMask = ComputeStateMask(filter, number, queues, engine),
         };

@@ -84,6 +84,12 @@ internal sealed class JobSearch
         _candidateRuns.Clear();
         var next = await list.ListNextRunsAsync(cursor, maxRuns, _candidateRuns);
         ScannedCount += _candidateRuns.Count;
+        if (_candidateRuns.Count == 0 && next is not null)
+        {
+            // Without a record to wait for, a long scan would delay other requests.
+            await _node.Scheduler.YieldAsync();
+        }
+
         var found = await (cursor.ListIndex == 0 ? ReadUnfinishedJobsAsync() : ReadFinishedJobsAsync());
         if (StopsAtCorruption && _node.IsStoreCorrupt)
         {

@@ -7,17 +7,26 @@ namespace Sched.Server.Jobs;
 /// <summary>All unfinished jobs, ordered by sequence number.</summary>
 internal sealed class UnfinishedList(EngineHost host, JobCondition condition) : IRunList
 {
+    /// <summary>The number of key tags checked each time the engine lock is taken: at most a millisecond.</summary>
+    public const int MaxRunsScannedPerLock = 8_192;
+
     public Task<SearchCursor?> ListNextRunsAsync(SearchCursor place, int maxRuns, List<ListedRun> into)
     {
         var next = host.Read(engine =>
         {
             var seq = engine.Runs.FindNextLiveSeq(Math.Max(place.PrimaryPosition, condition.MinJobSeq - 1));
-            for (; into.Count < maxRuns && IsWanted(seq); seq = engine.Runs.FindNextLiveSeq(seq))
+            var last = 0L;
+            for (var left = MaxRunsScannedPerLock; left > 0 && into.Count < maxRuns && IsWanted(seq); left--)
             {
-                into.Add(new ListedRun(seq, 0, new SearchCursor(0, seq)));
+                if (condition.Key?.MayMatch(seq, engine) != false)
+                {
+                    into.Add(new ListedRun(seq, 0, new SearchCursor(0, seq)));
+                }
+
+                (last, seq) = (seq, engine.Runs.FindNextLiveSeq(seq));
             }
 
-            return IsWanted(seq) ? into[^1].NextCursor : null;
+            return IsWanted(seq) ? new SearchCursor(0, last) : (SearchCursor?)null;
         });
         return Task.FromResult(next);
 

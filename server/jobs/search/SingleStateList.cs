@@ -66,7 +66,9 @@ internal sealed class SingleStateList(Replica node, JobCondition condition, RunS
             return;
         }
 
-        long[] first = [.. found.Where(seq => seq <= condition.MaxJobSeq).Order().Take(MaxCachedRuns)];
+        var candidates = condition.Key is not { } key ? found : found.Chunk(UnfinishedList.MaxRunsScannedPerLock)
+            .SelectMany(chunk => node.Host.Read(engine => Array.FindAll(chunk, seq => key.MayMatch(seq, engine))));
+        long[] first = [.. candidates.Where(seq => seq <= condition.MaxJobSeq).Order().Take(MaxCachedRuns)];
         (_cachedSeqs, _cacheStartAfterSeq, _hasUncachedRuns) =
             ([.. first.Distinct()], afterSeq, first.Length == MaxCachedRuns);
     }

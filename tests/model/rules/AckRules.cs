@@ -206,6 +206,12 @@ internal sealed class AckRules(ModelState state)
         };
         if (ends != run.State)
         {
+            if (ends == RunState.Cancelled && !run.IsLive && state.FeatureLevel >= 3)
+            {
+                run.Detail = item.Detail;
+                state.KeepLastLease(run);
+            }
+
             run.AckType = item.AckType;
             state.Finish(run, ends, run.IsLive ? AttemptOutcome.None : run.End, item.Detail, runMs: item.RunMs);
         }

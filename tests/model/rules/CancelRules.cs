@@ -87,15 +87,18 @@ internal sealed class CancelRules(ModelState state)
                 return ResultCode.AlreadyFinished;
             case RunState.Leased when isForced:
                 effects.ExpectNotice(NotificationTo(run, LeaseNoticeKind.Revoked));
-                run.Token = FencingToken.None;
-                run.AckType = AckType.None;
-                state.Finish(run, RunState.Cancelled);
+                state.CancelLeased(run);
                 return ResultCode.Done;
             case RunState.Leased:
                 Ask(run, effects);
                 return ResultCode.Done;
             default:
                 var (end, detail) = run.IsLive ? (AttemptOutcome.None, default) : (run.End, run.Detail);
+                if (!run.IsLive && state.FeatureLevel >= 3)
+                {
+                    state.KeepLastLease(run);
+                }
+
                 state.Finish(run, RunState.Cancelled, end, detail);
                 return ResultCode.Done;
         }

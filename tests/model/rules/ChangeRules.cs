@@ -234,7 +234,7 @@ internal sealed class ChangeRules(ModelState state)
         run.HasOutcomeFromBeforeAdoption = false;
         run.HasLostLease = run.State == RunState.Unknown || state.IsLost(run.End)
             || (state.FeatureLevel >= 2 && (wasAckedLate || run.End == AttemptOutcome.Released));
-        KeepLastLease(run);
+        state.KeepLastLease(run);
         if (ModelState.BatchOpenedBy(run) is { IsCancelled: false } batch)
         {
             batch.IsClosed = batch.IsDone = false;
@@ -281,27 +281,6 @@ internal sealed class ChangeRules(ModelState state)
         (parent.Saved!.AwaitedGroup, parent.Saved.UncaughtGroup) = (group, null);
         PutAt(parent, ModelRun.HeldMs, isDelay: false);
         parent.FirstDueMs = state.ClockMs;
-    }
-
-    // Copies the last lease to the attempt history before the run's outcome record is removed.
-    private void KeepLastLease(ModelRun run)
-    {
-        if (run.Token.IsNone || run.Token == run.History.LastOrDefault().Token)
-        {
-            return;
-        }
-
-        state.Remember(run, new AttemptRecord
-        {
-            Token = run.Token,
-            RunSeq = run.Seq,
-            LeasedMs = run.LeasedMs,
-            EndedMs = run.FinishedMs,
-            Outcome = run.End == AttemptOutcome.None ? AttemptOutcome.Failed : run.End,
-            Session = run.Holder,
-            PreviousToken = run.History.LastOrDefault().Token,
-            ErrorMessage = run.Detail,
-        });
     }
 
     private void PutAt(ModelRun run, long dueMs, bool isDelay)

@@ -136,9 +136,7 @@ internal sealed class ScheduleTransitions(ModelState state)
         else if (isForced)
         {
             Notices.Add(new LeaseNotice(run.Session!.Number, run.Seq, run.Token, LeaseNoticeKind.Revoked));
-            run.Token = FencingToken.None;
-            run.AckType = AckType.None;
-            state.Finish(run, RunState.Cancelled);
+            state.CancelLeased(run);
         }
         else if (!run.IsCancelling)
         {

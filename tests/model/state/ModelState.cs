@@ -442,6 +442,48 @@ internal sealed partial class ModelState
         });
     }
 
+    /// <summary>Copies the last lease to the attempt history before the run's outcome is replaced.</summary>
+    public void KeepLastLease(ModelRun run)
+    {
+        if (run.Token.IsNone || run.Token == run.History.LastOrDefault().Token)
+        {
+            return;
+        }
+
+        Remember(run, new AttemptRecord
+        {
+            Token = run.Token,
+            RunSeq = run.Seq,
+            LeasedMs = run.LeasedMs,
+            EndedMs = run.FinishedMs,
+            Outcome = run.End == AttemptOutcome.None ? AttemptOutcome.Failed : run.End,
+            Session = run.Holder,
+            PreviousToken = run.History.LastOrDefault().Token,
+            ErrorMessage = run.Detail,
+        });
+    }
+
+    /// <summary>Cancels a leased run without waiting for its handler.</summary>
+    public void CancelLeased(ModelRun run)
+    {
+        if (FeatureLevel >= 3)
+        {
+            Remember(run, new AttemptRecord
+            {
+                Token = run.Token,
+                RunSeq = run.Seq,
+                LeasedMs = run.LeasedMs,
+                EndedMs = ClockMs,
+                Outcome = AttemptOutcome.Cancelled,
+                Session = run.Holder,
+                PreviousToken = run.History.LastOrDefault().Token,
+            });
+        }
+
+        (run.Token, run.AckType) = (FencingToken.None, AckType.None);
+        Finish(run, RunState.Cancelled);
+    }
+
     public void Remember(ModelRun run, AttemptRecord attempt)
     {
         run.History.RemoveAll(known => known.Token == attempt.Token);

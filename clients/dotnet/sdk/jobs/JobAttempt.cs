@@ -69,4 +69,7 @@ public enum AttemptOutcome
 
     /// <summary>The handler saved its state and waited for other jobs. This does not count as an attempt.</summary>
     Suspended = 9,
+
+    /// <summary>The job was cancelled without waiting for its handler.</summary>
+    ForceCancelled = 10,
 }
