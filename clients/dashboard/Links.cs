@@ -42,7 +42,8 @@ public sealed class Links(string root, string space, string home)
         ToForm($"/queues/{Escape(name)}", fields);
 
     /// <summary>The page of a fairness key in one queue.</summary>
-    public string Key(string queue, string key) => To($"/keys/{Escape(key)}", ("queue", queue));
+    public string Key(string queue, string key, params IEnumerable<(string Name, string Value)> fields) =>
+        ToForm($"/keys/{Escape(key)}", fields.Prepend(("queue", queue)));
 
     public string Job(string id) => To($"/jobs/{Escape(id)}");
 
@@ -70,9 +71,11 @@ public sealed class Links(string root, string space, string home)
     /// <summary>The URL of the page for the object that an alert is about.</summary>
     public string Of(V1.Alert alert) => alert.Subject switch
     {
+        _ when alert.ExampleJob.Length > 0 => Job(alert.ExampleJob),
         V1.AlertSubject.Queue => Queue(alert.Object),
         V1.AlertSubject.Schedule => Schedule(alert.Object),
-        V1.AlertSubject.JobType => Jobs(("state", JobTab.Errors.Word), ("type", alert.Object)),
+        V1.AlertSubject.JobType =>
+            Jobs(("state", alert.HasFailedJobs ? JobTab.Errors.Word : ""), ("type", alert.Object)),
         V1.AlertSubject.Worker => Workers,
         V1.AlertSubject.Calendar => Calendar(alert.Object),
         V1.AlertSubject.Batch => Batch(alert.Object),

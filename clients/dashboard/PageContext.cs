@@ -130,7 +130,7 @@ public sealed record PageContext
     public string With(params (string Name, string Value)[] words) => Links.To(
         Request.Target.Split('?')[0],
         Request.Query.Where(word => word.Key != "namespace" && !FlashMessage.Words.Contains(word.Key)
-                && !Array.Exists(words, other => other.Name == word.Key))
+                && !JobList.Words.Contains(word.Key) && !Array.Exists(words, other => other.Name == word.Key))
             .SelectMany(static word => word.Value.Select(value => (word.Key, value ?? ""))).Concat(words));
 
     /// <summary>A query parameter; empty if it is absent.</summary>

@@ -51,5 +51,5 @@ internal static class AccessCommands
     }
 
     private static SchedException Wrong(string whatToDo) =>
-        new(ErrorCode.InvalidArgument, ErrorReasons.InvalidField, $"{whatToDo} Go back to correct it.");
+        new(ErrorCode.InvalidArgument, ErrorReasons.InvalidField, whatToDo);
 }

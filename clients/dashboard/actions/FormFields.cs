@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.Primitives;
+using Sched.Sdk;
 
 namespace Sched.Dashboard;
 
@@ -153,6 +154,24 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
         name, present, static number => $"{number}",
         text => InputParser.Number(text) is { } number && range.Contains(number) ? number : null,
         $"Enter a whole number from {range.Min} to {NumberText.Count(range.Max)}.");
+
+    /// <summary>Reads a rate limit and its burst from two fields; null if they are empty.</summary>
+    public RateLimit? Rate(string name, string burst, RateLimit? present)
+    {
+        var rate = Optional(
+            name, present, InputParser.Of,
+            static text =>
+                InputParser.Rate(text) is { } limit && FieldRanges.Rate.Count.Contains(limit.Count)
+                && FieldRanges.Rate.Period.Contains(limit.Period) ? limit : null,
+            "Enter a number of jobs and a period, such as 50/s, 5/m or 1/10m.");
+        var together = Number(burst, present?.Burst is > 1 ? present.Burst : null, FieldRanges.Rate.Burst);
+        if (together is not null && rate is null)
+        {
+            Reject(burst, "A burst requires a rate limit. Set one, or leave this field empty.");
+        }
+
+        return rate is null ? null : rate with { Burst = together ?? 1 };
+    }
 
     /// <summary>Reads an enum value by name. A missing or empty field keeps the current value.</summary>
     public T Choice<T>(string name, T present)

@@ -69,7 +69,7 @@ internal static class JobCommands
                 break;
             case "delete":
                 await view.Client.DeleteAsync(id);
-                return view.Links.Jobs();
+                return FlashMessage.At(view.Links.Jobs(), "delete", id);
         }
 
         return view.Links.Job(id);
@@ -109,7 +109,11 @@ internal static class JobCommands
             "cancel" => operations.CancelAsync(filter),
             _ => operations.DeleteAsync(filter),
         });
-        return query.With(("operation", started.Id));
+
+        // A requeued job no longer has its error.
+        return action == BulkAction.Requeue && query.IsOneError
+            ? query.With(("operation", started.Id), ("error", ""), ("state", ""))
+            : query.With(("operation", started.Id));
     }
 
     // A dialog can stay open for hours. Some growth is accepted, or a queue that is filling could never be emptied.

@@ -10,7 +10,7 @@ internal static class QueueCommands
     public static async Task<string> OfListAsync(PageContext view, IFormCollection form)
     {
         await DoAsync(view, form, form["name"].ToString());
-        return view.Links.Queues;
+        return view.With();
     }
 
     public static async Task<string> OfOneAsync(PageContext view, IFormCollection form)
@@ -27,6 +27,11 @@ internal static class QueueCommands
     public static async Task<string> OfKeyAsync(PageContext view, IFormCollection form)
     {
         var (queue, key) = (view.Word("queue"), view.Request.Name);
+        if (form["do"] == "put")
+        {
+            return await PutOverrideAsync(view, queue, key, new FormFields(form));
+        }
+
         if (form["do"] == "pause")
         {
             await view.Queues.PauseKeyAsync(new V1.PauseKeyRequest
@@ -61,6 +66,23 @@ internal static class QueueCommands
 
         await view.Client.Admin.PutQueueAsync(name, form.Result);
         return FlashMessage.At(view.Links.Queue(name), "save", name);
+    }
+
+    private static async Task<string> PutOverrideAsync(PageContext view, string queue, string key, FormFields fields)
+    {
+        var space = view.SpaceName;
+        var present = await view.Queues.GetKeyAsync(new() { Namespace = space, Queue = queue, Key = key });
+        var limits = new KeyForm(present.Override, fields).Result;
+        if (!fields.AreValid)
+        {
+            return view.Links.Key(queue, key, fields.Sent);
+        }
+
+        _ = limits is null
+            ? await view.Queues.DeleteKeyOverrideAsync(new() { Namespace = space, Queue = queue, Key = key })
+            : await view.Queues.PutKeyOverrideAsync(
+                new() { Namespace = space, Queue = queue, Key = key, Limits = limits });
+        return FlashMessage.At(view.Links.Key(queue, key), "save", key);
     }
 
     public static async Task<QueueInfo> FindAsync(PageContext view, string name) =>

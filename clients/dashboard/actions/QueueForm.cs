@@ -5,8 +5,6 @@ namespace Sched.Dashboard;
 /// <summary>The form for a queue's policy. It changes only the edited settings. An empty field resets one.</summary>
 public sealed class QueueForm
 {
-    private const string RateForms = "Enter a number of jobs and a period, such as 50/s, 5/m or 1/10m.";
-
     private static readonly string[] Rare =
         ["burst", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging", "handlerpause", "ordering"];
 
@@ -28,9 +26,9 @@ public sealed class QueueForm
             Limits = ReadLimits(present.Limits ?? new QueueLimits()),
             Retry = ReadRetry(present.Retry ?? new RetryPolicy()),
             RunTimeout = IfChanged("run_timeout", runTimeout, "maxrun"),
-            SucceededRetention = ReadSpan(
+            SucceededRetention = ReadRetention(
                 "retention.succeeded", "keep", present.SucceededRetention, FieldRanges.RetentionPolicy.Succeeded),
-            FailedRetention = ReadSpan(
+            FailedRetention = ReadRetention(
                 "retention.failed", "keepfailed", present.FailedRetention, FieldRanges.RetentionPolicy.Failed),
             Aging = ReadSpan("aging", "aging", present.Aging, FieldRanges.PutQueueRequest.Aging),
             MaxHandlerPause = ReadSpan(
@@ -87,22 +85,17 @@ public sealed class QueueForm
         return HasChanged("limits.") ? limits : null;
     }
 
-    private RateLimit? ReadRate(string setting, string name, string burst, RateLimit? present)
-    {
-        var rate = Fields.Optional(
-            name, present, InputParser.Of,
-            static text =>
-                InputParser.Rate(text) is { } limit && FieldRanges.Rate.Count.Contains(limit.Count)
-                && FieldRanges.Rate.Period.Contains(limit.Period) ? limit : null,
-            RateForms);
-        var together = Fields.Number(burst, present?.Burst is > 1 ? present.Burst : null, FieldRanges.Rate.Burst);
-        if (together is not null && rate is null)
-        {
-            Fields.Reject(burst, "A burst requires a rate limit. Set one, or leave this field empty.");
-        }
+    private RateLimit? ReadRate(string setting, string name, string burst, RateLimit? present) =>
+        IfChanged(setting, Fields.Rate(name, burst, present), name, burst);
 
-        return IfChanged(setting, rate is null ? null : rate with { Burst = together ?? 1 }, name, burst);
-    }
+    private TimeSpan? ReadRetention(string setting, string name, TimeSpan? present, DurationRange range) => IfChanged(
+        setting,
+        Fields.Optional(
+            name, present, DurationFormat.Of,
+            text => InputParser.Span(text) is { Minutes: 0, Seconds: 0, Milliseconds: 0 } span && range.Contains(span)
+                ? span : null,
+            $"Enter whole hours from {range}, such as 12h or 30d."),
+        name);
 
     private RetryPolicy? ReadRetry(RetryPolicy present)
     {

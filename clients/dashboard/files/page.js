@@ -2,6 +2,9 @@
 const all = (what, from = document) => [...from.querySelectorAll(what)];
 const one = (what, from = document) => from.querySelector(what);
 const isTyping = () => /^(INPUT|SELECT|TEXTAREA)$/.test(document.activeElement.tagName) && !/checkbox|radio/.test(document.activeElement.type);
+const isEdited = field => field.options ? [...field.options].some((option, i) => option.selected !== option.defaultSelected && (i > 0 || !option.selected))
+  : field.value !== field.defaultValue;
+const timeoutMs = 6000;
 let isGoing = false;
 
 addEventListener("keydown", press => {
@@ -118,7 +121,36 @@ if (!document.cookie.includes("sched-zone=") && zone !== "UTC") {
 }
 for (const name of [zone, "UTC"]) if (![...zones.options].some(option => option.value === name)) zones.add(new Option(name));
 zones.addEventListener("change", () => { setZone(zones.value); location.reload(); });
-addEventListener("change", change => { if (change.target.matches("[data-go]")) location = change.target.value; });
+
+// An arrow key changes a closed list at once, so a keyboard user confirms the choice with Enter.
+const spaces = one("[data-go]");
+let isBrowsing = false;
+spaces?.addEventListener("keydown", press => {
+  if (press.key === "Enter" && !spaces.selectedOptions[0].defaultSelected) location = spaces.value;
+  isBrowsing = true;
+  setTimeout(() => isBrowsing = false);
+});
+spaces?.addEventListener("change", () => { if (!isBrowsing) location = spaces.value; });
+
+// A typed filter is trimmed. A filter from a link is not, because a name may end with a space.
+one(".conditions")?.addEventListener("submit", submit => {
+  for (const field of all("input:not([type])", submit.target).filter(isEdited)) field.value = field.value.trim();
+});
+
+// Continues a search until it has filled its page or ended, and keeps the rows that it has found.
+async function scan(part) {
+  for (let link; (link = one("a[data-more]", part));) {
+    part.ariaBusy = "true";
+    const rows = all("[data-found] > :not(.rest)", part);
+    const page = await read(`${link.href.split("#")[0]}&shown=${rows.length}`).catch(() => undefined);
+    const next = part.ariaBusy && page?.getElementById(part.id);
+    if (!next) return part.ariaBusy = null;
+    one("[data-found]", next)?.prepend(...rows);
+    part.replaceWith(next);
+    part = next;
+  }
+}
+addEventListener("click", click => click.target.closest("[data-stop]")?.closest("[data-scan]").removeAttribute("aria-busy"));
 
 // Patches an element in place, preserving focus, selection and scroll position. A button whose action has changed is
 // replaced, so that the user cannot trigger the wrong action.
@@ -174,7 +206,8 @@ unread?.addEventListener("click", () => log.scrollTop = 0);
 // once the user is idle.
 let leftAt = -Infinity;
 addEventListener("beforeunload", () => leftAt = performance.now());
-const isBusy = () => performance.now() - leftAt < timeoutMs || isTyping()
+const hasInput = () => all("form[method=post] :is(input:not([type=checkbox], [type=radio]), textarea, select)").some(isEdited);
+const isBusy = () => performance.now() - leftAt < timeoutMs || isTyping() || hasInput()
   || one("[data-rows] input:checked, dialog[open]") || !getSelection().isCollapsed;
 const liveIds = page => all("[data-live]", page).map(part => part.id).join();
 
@@ -193,7 +226,7 @@ function show(next) {
   for (const part of all("[data-live]")) {
     const fresh = next.getElementById(part.id);
     if (fresh) renew(part, fresh);
-    else part.remove();
+    else part.hidden = true;
   }
   goBack(place);
   if (focused !== document.activeElement && focused.isConnected) focused.focus({ preventScroll: true });
@@ -202,7 +235,6 @@ function show(next) {
 
 // Stats are up to three seconds older than their request. Two clocks are checked: the monotonic clock stops during
 // sleep, and the wall clock can be changed.
-const timeoutMs = 6000;
 const pause = () => document.hidden ? 30000 : 1000;
 let [asked, askedAt, isAnswered, tag, title, timer] = [0, performance.timeOrigin, true, "", document.title, 0];
 function tellAge() {
@@ -220,8 +252,8 @@ async function refresh() {
     const answer = await fetch(location.href, { cache: "no-store", headers, signal: AbortSignal.timeout(timeoutMs) });
     const text = await answer.text();
     if (start < asked) return;
-    if (answer.status === 401) return location.reload(); // The login has expired.
-    if (answer.status === 429 || answer.status >= 500) throw answer;
+    if (answer.status === 401 && !hasInput()) return location.reload(); // The login has expired.
+    if (answer.status === 401 || answer.status === 429 || answer.status >= 500) throw answer;
     const isWhole = answer.status === 304 || show(new DOMParser().parseFromString(text, "text/html"));
     [asked, askedAt, isAnswered, tag] = [start, startAt, true, isWhole ? answer.headers.get("ETag") : ""];
   } catch { [isAnswered, tag] = [false, ""]; }
@@ -249,12 +281,36 @@ addEventListener("click", click => {
   click.stopImmediatePropagation();
 }, true);
 
-// A double click posts once, and reloading the answer to a post does not repeat it.
-let postedAt = -Infinity;
-addEventListener("submit", submit => {
-  if (submit.defaultPrevented || submit.target.getAttribute("method") !== "post") return;
-  if (performance.now() - postedAt < timeoutMs) submit.preventDefault();
-  else postedAt = performance.now();
+// Forms are posted in the background, so that a double click posts once, a reload repeats nothing, and a rejected form
+// keeps its input.
+let isPosting = false;
+addEventListener("submit", async submit => {
+  const form = submit.target;
+  if (submit.defaultPrevented || form.getAttribute("method") !== "post" || !form.closest("main, dialog")) return;
+  submit.preventDefault();
+  if (isPosting) return;
+  isPosting = true;
+  const error = await post(form, submit.submitter).catch(() => "The node did not respond. Check whether the change was made.");
+  if (!error) return;
+  isPosting = false;
+  one("#rejection")?.remove();
+  const note = Object.assign(document.createElement("p"), { id: "rejection", role: "alert", className: "rejection all", textContent: error });
+  if (form.matches("dialog > *, .fields")) (submit.submitter?.closest("form > .acts") ?? form.lastElementChild).before(note);
+  else one("#head").after(note);
+  note.scrollIntoView({ block: "nearest" });
 });
-addEventListener("pageshow", () => postedAt = -Infinity);
-history.replaceState(null, "", location.href);
+
+// Shows the result of a post, or returns why it was rejected.
+async function post(form, button) {
+  const answer = await fetch(form.getAttribute("action"), { method: "post", body: new URLSearchParams(new FormData(form, button)) });
+  const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+  if (answer.redirected && one("#head", page)) return location.assign(answer.url);
+  if (answer.redirected) return "Your login has expired. Log in again in another tab, and then retry here.";
+  if (!answer.ok) return one("#head h1 + p", page)?.textContent ?? `The request failed with HTTP status ${answer.status}.`;
+  one("dialog:modal")?.close();
+  one("main").replaceWith(one("main", page));
+  document.title = title = page.title;
+}
+addEventListener("pageshow", () => isPosting = false);
+one("[aria-invalid]")?.scrollIntoView({ block: "center" });
+all("[data-scan]").forEach(scan);

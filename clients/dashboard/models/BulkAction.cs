@@ -25,7 +25,7 @@ public sealed record BulkAction(string Word, string Format, string Consequence, 
         "cancel", "Cancel {0}",
         "Waiting jobs will not run, and running jobs are asked to stop. Their descendants are cancelled too. For 24 "
         + "hours, an undo can restore jobs that no worker has had, unless they have dependencies or dependents, or "
-        + "belong to a batch, family or schedule. That requires feature level 2.",
+        + "belong to a batch, family or schedule.",
         [JobState.Scheduled, JobState.Ready, JobState.Leased]);
 
     public static BulkAction Delete { get; } = new(

@@ -28,11 +28,7 @@ internal sealed record DeadJobs(long Count, long Counted, IReadOnlyList<ErrorGro
             ErrorGroup.Join(page.Errors.Where(error => !alerts.Any(alert => Covers(alert, error)))));
     }
 
-    private static bool Covers(Alert alert, V1.ErrorGroup error) => alert.Subject switch
-    {
-        AlertSubject.Queue => alert.HasFailedJobs && alert.Object == error.Queue,
-        AlertSubject.JobType => alert.HasFailedJobs && alert.Object == error.Type,
-        AlertSubject.Schedule => alert.Object == error.Schedule && error.OtherSchedules.Count == 0,
-        _ => false,
-    };
+    // The alerts of queues and job types cover no group, because they quote only the latest of possibly many errors.
+    private static bool Covers(Alert alert, V1.ErrorGroup error) =>
+        alert.Subject == AlertSubject.Schedule && alert.Object == error.Schedule && error.OtherSchedules.Count == 0;
 }

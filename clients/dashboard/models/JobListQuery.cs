@@ -21,7 +21,7 @@ public sealed class JobListQuery(PageContext view)
     ];
 
     private static readonly string[] OtherParameters =
-        ["state", "namespace", "after", "ask", "operation", .. FlashMessage.Words];
+        ["state", "namespace", "after", "ask", "operation", .. FlashMessage.Words, .. JobList.Words];
 
     private static readonly string[] TimeFormats =
         ["yyyy-MM-dd", "yyyy-MM-dd HH:mm", "yyyy-MM-dd HH:mm:ss", "yyyy-MM-dd'T'HH:mm", "yyyy-MM-dd'T'HH:mm:ssK"];
@@ -38,6 +38,9 @@ public sealed class JobListQuery(PageContext view)
     public bool HasTimeRange => ValuesOf("since").Any() || ValuesOf("until").Any();
 
     public JobFilter Filter => FilterOf(ReadTab());
+
+    /// <summary>The conditions other than the tab: <c>queue: mail · key: acme</c>.</summary>
+    public string ConditionsText => string.Join(" · ", Given.Select(static given => $"{given.Name}: {given.Value}"));
 
     private IEnumerable<(string Name, string Value)> Given =>
         Conditions.SelectMany(name => ValuesOf(name).Select(value => (name, value)));
@@ -111,6 +114,9 @@ public sealed class JobListQuery(PageContext view)
     private static SchedException Invalid(string name, string value, string expected) => new(
         ErrorCode.InvalidArgument, "", $"The filter '{name}' cannot be '{UserText.Short(value)}'. Use {expected}.");
 
+    private static TimeSpan? ReadAge(string text) =>
+        text.Trim().Equals("now", StringComparison.OrdinalIgnoreCase) ? TimeSpan.Zero : InputParser.Span(text);
+
     private JobTab ReadTab() => JobTab.Find(view.Word("state"))
         ?? throw Invalid("state", view.Word("state"), string.Join(", ", JobTab.ByState.Select(static tab => tab.Word)));
 
@@ -123,7 +129,7 @@ public sealed class JobListQuery(PageContext view)
 
     // The command line has another time zone, so it gets times in UTC.
     private string OptionValueOf(string name, string value) => name is not ("since" or "until") ? value
-        : InputParser.Span(value) is { } age ? DurationFormat.Of(age)
+        : ReadAge(value) is { } age ? DurationFormat.Of(age)
         : ReadTime(name)!.Value.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     private bool ReadDirectChildren() => Wanted(DirectChildren) switch
@@ -154,7 +160,7 @@ public sealed class JobListQuery(PageContext view)
             return null;
         }
 
-        if (InputParser.Span(text) is { } age && age <= AgeMax)
+        if (ReadAge(text) is { } age && age <= AgeMax)
         {
             return view.Clock.Now - age;
         }

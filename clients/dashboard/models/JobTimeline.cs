@@ -47,6 +47,12 @@ public sealed class JobTimeline
     /// <summary>The attempts for the chart, oldest first.</summary>
     public IReadOnlyList<JobRun> Runs { get; }
 
+    // The start of a lease that is not in the history. A job that has finished while it waited has none.
+    private DateTimeOffset? LastLeasedAt => _job.History is [var last, ..]
+        && (_job.FencingToken > 0 ? _job.FencingToken == last.FencingToken : _job.LeasedAt == last.LeasedAt)
+            ? null
+            : _job.LeasedAt;
+
     private IEnumerable<JobEvent> Ahead()
     {
         if (_job is { FailedAt: not null, LastAttemptAt: { } last } && last > _job.DueAt && last > _now)
@@ -84,7 +90,7 @@ public sealed class JobTimeline
                 "latest progress report");
         }
 
-        if (_job.LeasedAt is not { } start)
+        if (LastLeasedAt is not { } start)
         {
             yield break;
         }
@@ -104,8 +110,8 @@ public sealed class JobTimeline
 
     private IEnumerable<JobEvent> Earlier()
     {
-        var next = _job.LeasedAt;
-        var number = _job.Attempts - (_job.LeasedAt is null ? 0 : 1);
+        var next = LastLeasedAt;
+        var number = _job.Attempts - (next is null ? 0 : 1);
         foreach (var attempt in _job.History)
         {
             var start = attempt.LeasedAt ?? default;
@@ -166,7 +172,7 @@ public sealed class JobTimeline
             }
         }
 
-        if (_job.LeasedAt is { } start)
+        if (LastLeasedAt is { } start)
         {
             var color = _job.State switch { JobState.Leased => "run", JobState.Succeeded => "ok", _ => "bad" };
             yield return new JobRun(start, _job.FinishedAt ?? _now, color);
@@ -190,6 +196,7 @@ public sealed class JobTimeline
         AttemptOutcome.Released => "was released",
         AttemptOutcome.Unsupported => "found no handler",
         AttemptOutcome.TimedOut => "timed out",
+        AttemptOutcome.ForceCancelled => "was force cancelled",
         AttemptOutcome.WorkerLost or AttemptOutcome.WorkerLostBeforeStart => "lost its worker",
         _ => "failed",
     };

@@ -16,8 +16,8 @@ public sealed record ComparedField(string Name, string Good, string Bad)
 /// </param>
 public sealed record RunComparison(JobInfo Bad, JobInfo? Good)
 {
-    // The maximum number of requests made when searching the history for the last successful job.
-    private const int CallsMax = 4;
+    /// <summary>Whether the search for a successful run has stopped before the oldest job.</summary>
+    public bool IsSearchUnfinished { get; private init; }
 
     /// <summary>Fields that are expected to differ after a failure, such as attempts and duration.</summary>
     public IReadOnlyList<ComparedField> Ends { get; private init; } = [];
@@ -36,9 +36,10 @@ public sealed record RunComparison(JobInfo Bad, JobInfo? Good)
         filter = bad.Schedule.Length > 0
             ? filter with { Schedule = bad.Schedule }
             : filter with { Type = bad.Type, Queue = bad.Queue };
-        if ((await JobList.ReadAsync(view, filter, "", rowsMax: 1, CallsMax)).Jobs is not [var last])
+        var found = await JobList.ReadAsync(view, filter, "", rowsMax: 1);
+        if (found.Jobs is not [var last])
         {
-            return new RunComparison(bad, null);
+            return new RunComparison(bad, null) { IsSearchUnfinished = found.IsUnfinished };
         }
 
         var good = await view.Client.GetAsync(last.Id);

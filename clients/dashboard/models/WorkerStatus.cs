@@ -5,6 +5,25 @@ namespace Sched.Dashboard;
 /// <summary>A worker's status message.</summary>
 internal static class WorkerStatus
 {
+    // A job that runs longer than this is shown, so that an operator can check whether it is stuck.
+    private static readonly TimeSpan LongRun = TimeSpan.FromMinutes(10);
+
+    /// <summary>The worker's oldest job, if it has been running for long.</summary>
+    public static WorkerJob? FindLongJob(Worker worker, Clock clock) =>
+        worker.Jobs is [{ Started: true } job, ..] && clock.Now - job.LeasedAt.ToDateTimeOffset() > LongRun
+            ? job
+            : null;
+
+    public static bool NeedsAttention(Worker worker, Clock clock) =>
+        TextOf(worker, clock).Length > 0 || FindLongJob(worker, clock) is not null;
+
+    /// <summary>Sorts by name, with the workers that need attention first.</summary>
+    public static Worker[] Sort(IEnumerable<Worker> workers, Clock clock) =>
+    [
+        .. workers.OrderBy(worker => !NeedsAttention(worker, clock))
+            .ThenBy(static worker => worker.Name, StringComparer.Ordinal),
+    ];
+
     /// <summary>
     /// The slots to show. A worker that is stopping or disconnected offers none, but its handlers still occupy some.
     /// </summary>

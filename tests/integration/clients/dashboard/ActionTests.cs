@@ -59,24 +59,20 @@ public sealed class ActionTests(DashboardNode node, Browser browser)
         await node.Client.Schedules.PutAsync(Yearly("clicked"), Stop);
         await using var window = await OpenAsync("/schedules/clicked");
 
-        // This listener comes last. It notes whether the page has let a post pass, and then keeps the page open.
-        var passed = await window.Page.EvaluateAsync<bool[]>("""
-            () => {
-              const passed = [];
-              addEventListener("submit", post => (passed.push(!post.defaultPrevented), post.preventDefault()));
-              for (const _ of [1, 2]) document.querySelector("button[value=pause], button[value=trigger]").click();
-              return passed;
-            }
-            """);
+        var posts = 0;
+        window.Page.Request += (_, request) => Interlocked.Add(ref posts, request.Method == "POST" ? 1 : 0);
 
-        Assert.Equal([true, false], passed);
+        await window.Page.Locator("button[value=trigger]").EvaluateAsync("button => (button.click(), button.click())");
+
+        await Assertions.Expect(window.Page.Locator("#life")).ToBeVisibleAsync();
+        Assert.Equal(1, Volatile.Read(ref posts));
     }
 
     [Fact]
     public async Task A_rejected_page_is_refreshed_without_being_reloaded()
     {
         await using var window = await OpenAsync("/schedules");
-        await window.Page.GotoAsync($"{new Uri(node.Address, "/job-types?queue=mial")}");
+        await window.Page.GotoAsync($"{new Uri(node.Address, "/search?q=x&in=part&after=wrong")}");
         await window.Page.EvaluateAsync("window.isSamePage = true");
 
         for (var i = 0; i < 3; i++)

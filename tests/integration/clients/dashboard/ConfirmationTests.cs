@@ -72,7 +72,7 @@ public sealed partial class ConfirmationTests(DashboardNode node) : IClassFixtur
         Assert.Contains("sched_", html, StringComparison.Ordinal);
         var list = await node.ReadAsync("/access");
         Assert.DoesNotContain("sched_", list, StringComparison.Ordinal);
-        Assert.Contains(" web submit, read default ", DashboardNode.TextOf(list), StringComparison.Ordinal);
+        Assert.Matches(@" web ID \d+ submit, read default ", DashboardNode.TextOf(list));
         Assert.Contains("created a token for web", DashboardNode.TextOf(list), StringComparison.Ordinal);
 
         var token = Assert.Single((await node.Client.Tokens().ListTokensAsync(new(), cancellationToken: Stop)).Tokens);

@@ -151,7 +151,9 @@ public sealed partial class JobListTests(DashboardNode node) : IClassFixture<Das
         await ReachesAsync("left", JobState.Cancelled);
         Assert.Equal(["acts-retrying", "now", "left"], await IdsAsync("/jobs?queue=acts"));
 
-        Assert.Contains("value=\"undo-cancel\"", await node.ReadAsync(cancel), StringComparison.Ordinal);
+        var ask = DashboardNode.LinksOf(await node.ReadAsync(cancel))
+            .Single(static link => link.Contains("ask=undo-", StringComparison.Ordinal));
+        Assert.Contains("value=\"undo-cancel\"", await node.ReadAsync(ask), StringComparison.Ordinal);
         await node.PressAsync(cancel, ("do", "undo-cancel"), ("change", cancel.Split("operation=")[1].Split('&')[0]));
         await ReachesAsync("left", JobState.Scheduled);
     }

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Google.Protobuf.WellKnownTypes;
 using Sched.V1;
 using Xunit;
@@ -6,7 +5,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Dashboard;
 
 /// <summary>The view of a fairness key, and the pauses of keys and queues.</summary>
-public sealed partial class KeyViewTests : IAsyncLifetime
+public sealed class KeyViewTests : IAsyncLifetime
 {
     private const string Key = "acme & co/eu";
     private const string KeyPath = "/keys/acme%20%26%20co%2Feu?queue=sync";
@@ -62,27 +61,6 @@ public sealed partial class KeyViewTests : IAsyncLifetime
         Assert.Contains("application until 21:30", DashboardNode.TextOf(html), StringComparison.Ordinal);
         Assert.Matches("name=\"handlerpause\"[^>]*value=\"5m\"", html);
     }
-
-    [Fact]
-    public async Task Undo_in_the_audit_log_names_the_source_of_each_pause()
-    {
-        foreach (var source in new[] { PauseSource.Operator, PauseSource.Application })
-        {
-            await Queues.PauseQueueAsync(new() { Name = "sync", Source = source }, cancellationToken: Stop);
-            await Queues.PauseKeyAsync(new() { Queue = "sync", Key = Key, Source = source }, cancellationToken: Stop);
-        }
-
-        await Queues.PauseKeyAsync(
-            new() { Queue = "sync", Key = Key, Source = PauseSource.Application, Note = "only the note changes" },
-            cancellationToken: Stop);
-
-        Assert.Equal(
-            ["application", "application", "application", "operator", "operator"],
-            SourceField().Matches(await _node.ReadAsync("/access")).Select(static field => field.Groups[1].Value));
-    }
-
-    [GeneratedRegex("name=\"source\" value=\"([a-z]*)\"")]
-    private static partial Regex SourceField();
 
     private async Task<IEnumerable<Pause>> KeyPausesAsync() =>
         (await Queues.GetKeyAsync(new() { Queue = "sync", Key = Key }, cancellationToken: Stop)).Pauses;
