@@ -127,7 +127,7 @@ public sealed class JobTimeline
             var what = $"{name} {WordOf(attempt.Outcome)}";
             yield return Failed(
                 start, $"{what} after {DurationFormat.Short(end - start)}, on {attempt.Worker}",
-                uses ? "late" : "", attempt.Error);
+                uses && attempt.Outcome != AttemptOutcome.ForceCancelled ? "late" : "", attempt.Error);
             next = start;
         }
     }
@@ -141,8 +141,10 @@ public sealed class JobTimeline
 
         if (_job.SubmittedAt is { } submitted)
         {
-            yield return new JobEvent(submitted, new JobBadge(
-                "info", "", _job.Schedule.Length == 0 ? "Submitted" : $"Created by schedule {_job.Schedule}"));
+            var text = _job.Schedule.Length == 0 ? "Submitted"
+                : ScheduleOccurrence.TriggerOf(_job) is { } how ? $"Triggered {how}, for schedule {_job.Schedule}"
+                : $"Created by schedule {_job.Schedule}";
+            yield return new JobEvent(submitted, new JobBadge("info", "", text));
         }
     }
 

@@ -43,6 +43,17 @@ public sealed class JobHistoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_triggered_run_says_so()
+    {
+        await _node.Client.Schedules.PutAsync(
+            new() { Name = "s", Times = new() { Cron = ["0 8 1 1 *"] }, Job = new() { Type = "t" } }, Stop);
+
+        var page = await _node.PressAsync("/schedules/s", ("do", "trigger"));
+
+        Assert.Contains("Triggered by hand", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_job_that_was_asked_to_stop_says_so_and_does_not_offer_it_again()
     {
         await _node.Client.SubmitAsync(Job, Stop);
