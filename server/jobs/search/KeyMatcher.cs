@@ -8,6 +8,8 @@ internal sealed class KeyMatcher(string key, HashKey hashKey)
 {
     private readonly byte[] _name = Encoding.UTF8.GetBytes(key);
     private readonly Dictionary<uint, int> _tagByQueue = [];
+    private uint _lastQueue;
+    private int _lastTag;
 
     /// <summary>Whether a live run may have the key.</summary>
     public bool MayMatch(long seq, JobEngine engine) =>
@@ -23,11 +25,13 @@ internal sealed class KeyMatcher(string key, HashKey hashKey)
             return false;
         }
 
-        if (!_tagByQueue.TryGetValue(queue, out var wanted))
+        // Adjacent runs usually share a queue, and a lookup for each would dominate the scan.
+        if (queue != _lastQueue && !_tagByQueue.TryGetValue(queue, out _lastTag))
         {
-            _tagByQueue[queue] = wanted = KeyTags.FromHash(JobIds.ComputeKeyHash(hashKey, queue, _name));
+            _tagByQueue[queue] = _lastTag = KeyTags.FromHash(JobIds.ComputeKeyHash(hashKey, queue, _name));
         }
 
-        return tag == wanted;
+        _lastQueue = queue;
+        return tag == _lastTag;
     }
 }
