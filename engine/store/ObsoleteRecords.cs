@@ -1,5 +1,4 @@
 using FASTER.core;
-using Sched.Engine;
 using Sched.Wire.Format;
 
 namespace Sched.Store;
