@@ -34,10 +34,11 @@ BEGIN
 END
 $function$;
 
--- Internal: checks an operation, and returns the columns of its row.
+-- Internal: checks an operation, and returns the columns of its row. Only an operation with a key_hash gets a version.
 CREATE OR REPLACE FUNCTION sched_outbox_columns(
     space text, given json,
-    OUT id text, OUT operation bytea, OUT key_hash text, OUT is_cancel smallint, OUT queue text, OUT order_hash text)
+    OUT id text, OUT operation bytea, OUT key_hash text, OUT is_cancel smallint, OUT queue text, OUT order_hash text,
+    OUT unversioned_key_hash text)
 LANGUAGE plpgsql SET search_path FROM CURRENT AS $function$
 DECLARE
     -- PostgreSQL cannot parse a NUL character, which a payload may contain. The row keeps the JSON as it was given.
@@ -77,6 +78,9 @@ BEGIN
         END IF;
         IF request #>> '{unique,on_conflict}' ~* '(latest|replace)$' THEN
             key_hash := sched_outbox_hash(space, 'job', sched_outbox_name('unique.key', request #> '{unique,key}'));
+        ELSIF request #>> '{unique,key}' <> '' THEN
+            unversioned_key_hash := sched_outbox_hash(
+                space, 'unversioned-job', sched_outbox_name('unique.key', request #> '{unique,key}'));
         END IF;
     ELSIF kind = 'cancel_by_unique_key' THEN
         subject := sched_outbox_name('unique_key', request -> 'unique_key');
@@ -152,7 +156,9 @@ BEGIN
             SELECT version INTO raised FROM sched_outbox_versions WHERE key_hash = added.key_hash;
         END IF;
         INSERT INTO sched_outbox (namespace, id, operation, key_hash, version, is_cancel, queue, order_hash)
-        VALUES (space, added.id, added.operation, added.key_hash, raised, added.is_cancel, added.queue, added.order_hash);
+        VALUES (
+            space, added.id, added.operation, COALESCE(added.key_hash, added.unversioned_key_hash), raised,
+            added.is_cancel, added.queue, added.order_hash);
     END LOOP;
 
     RETURN CASE WHEN check_relay THEN sched_outbox_warning(space) END;

@@ -4,11 +4,11 @@ namespace Sched.Sdk.Relay;
 internal static class OutboxDependencies
 {
     /// <summary>
-    /// Adds each row's dependencies in the page to its predecessors. Returns the rows with a dependency outside the
-    /// page, and marks them if that dependency was rejected.
+    /// Adds each row's dependencies in the page to its predecessors. Adds the rows with a dependency outside the page
+    /// to <paramref name="held"/>, and marks them if that dependency was rejected.
     /// </summary>
-    public static async Task<List<OutboxRow>> LinkAsync(
-        OutboxTable table, List<OutboxRow> page, string space, CancellationToken cancellationToken)
+    public static async Task LinkAsync(
+        OutboxTable table, List<OutboxRow> page, string space, HashSet<long> held, CancellationToken cancellationToken)
     {
         var dependents = new List<(OutboxRow Row, HashSet<string> Names)>();
         foreach (var row in page)
@@ -21,7 +21,6 @@ internal static class OutboxDependencies
 
         var outside = await table.ReadDependenciesAsync(
             page, dependents.SelectMany(static each => each.Names).Distinct(), cancellationToken);
-        var held = new List<OutboxRow>();
         foreach (var (row, names) in dependents)
         {
             bool IsDependency(long position, string id, string? orderHash) =>
@@ -32,16 +31,21 @@ internal static class OutboxDependencies
             var dependencies = outside.FindAll(each => IsDependency(each.Position, each.Id, each.OrderHash));
             if (dependencies.Count > 0)
             {
-                held.Add(row);
+                held.Add(row.Position);
             }
 
             if (dependencies.Find(static each => each.IsRejected) is { } rejected)
             {
                 await table.BlockDependentAsync(row, rejected.Position, cancellationToken);
             }
-        }
 
-        return held;
+            // A signal that was recorded before its job must not find that job, or it would win over a later signal.
+            foreach (var job in page.Where(
+                each => row.IsSignal && each.Position > row.Position && names.Contains(each.Id)))
+            {
+                job.Predecessors = [.. job.Predecessors, row.Position];
+            }
+        }
     }
 
     // Returns the IDs and order hashes that the dependencies' rows can have. The job BATCH/ID is in the rows of its

@@ -9,19 +9,18 @@ internal sealed class OutboxOrder(SchedClient client, string space)
 {
     /// <summary>
     /// Splits a page into rounds, to be sent one after the other. A row comes in a later round than its
-    /// predecessors: the previous row of its ordered key, and its dependencies. Leaves out the rows that follow a row
-    /// outside the page, and marks them if that row was rejected.
+    /// predecessors: the previous row of its ordered key, its dependencies, and earlier operations on its unique key.
+    /// Leaves out the rows that follow a row outside the page, and marks them if that row was rejected.
     /// </summary>
     /// <exception cref="SchedException">The cluster is unavailable.</exception>
     public async Task<IEnumerable<IEnumerable<OutboxRow>>> PlanRoundsAsync(
         OutboxTable table, List<OutboxRow> page, CancellationToken cancellationToken)
     {
-        var rounds = page.ToDictionary(static row => row.Position, static _ => (int?)0);
-        await OrderKeysAsync(table, page, rounds, cancellationToken);
-        foreach (var row in await OutboxDependencies.LinkAsync(table, page, space, cancellationToken))
-        {
-            rounds[row.Position] = null;
-        }
+        var held = new HashSet<long>();
+        await OrderKeysAsync(table, page, held, cancellationToken);
+        await OutboxDependencies.LinkAsync(table, page, space, held, cancellationToken);
+        await OutboxUniqueKeys.LinkAsync(table, page, space, held, cancellationToken);
+        var rounds = page.ToDictionary(static row => row.Position, row => held.Contains(row.Position) ? null : (int?)0);
 
         // Predecessors come earlier in the page, so their rounds are final.
         foreach (var row in page)
@@ -40,7 +39,7 @@ internal sealed class OutboxOrder(SchedClient client, string space)
     }
 
     private async Task OrderKeysAsync(
-        OutboxTable table, List<OutboxRow> page, Dictionary<long, int?> rounds, CancellationToken cancellationToken)
+        OutboxTable table, List<OutboxRow> page, HashSet<long> held, CancellationToken cancellationToken)
     {
         var keys = page.Where(static row => row is { OrderHash: not null, IsSuperseded: false })
             .ToLookup(static row => row.OrderHash!);
@@ -58,11 +57,7 @@ internal sealed class OutboxOrder(SchedClient client, string space)
             foreach (var key in await IsOrderedAsync(queue.Key, cancellationToken) ? queue.ToArray() : [])
             {
                 var (first, rejected) = earlier.GetValueOrDefault(key.Key, (long.MaxValue, 0));
-                foreach (var (round, row) in key.Index())
-                {
-                    rounds[row.Position] = row.Position < first ? round : null;
-                }
-
+                held.UnionWith(key.Select(static row => row.Position).Where(position => position >= first));
                 foreach (var (previous, row) in key.Zip(key.Skip(1)))
                 {
                     row.Predecessors = [previous.Position];

@@ -168,7 +168,8 @@ public sealed partial class OutboxRelay(OutboxDatabase database, SchedClient cli
 
             var failures = await SubmitAsync(table, open, cancellationToken);
             discarding.UnionWith(
-                open.Where(static row => row.Operation.CanBeDiscarded).Select(static row => row.Position));
+                open.Where(static row => row.IsSignal || row.Operation.CanBeDiscarded)
+                    .Select(static row => row.Position));
             accepted.UnionWith(open.Select(static row => row.Position));
             accepted.ExceptWith(failures.Select(static failure => failure.Row.Position));
             delays.AddRange(failures.Select(static failure => failure.Error).Where(static error => !IsFinal(error)));
@@ -208,9 +209,9 @@ public sealed partial class OutboxRelay(OutboxDatabase database, SchedClient cli
         {
             // One job can cause a whole request to be rejected, so retry each job alone.
             var error = current.Count > 1 && IsFinal(first) ? (await SendAsync([row], cancellationToken))[0] : first;
-            if (error?.Reason == ErrorReasons.SignalTooLate)
+            if (row.IsSignal && error?.Reason is ErrorReasons.SignalTooLate or ErrorReasons.JobNotFound)
             {
-                // No retry can help, and it is no fault.
+                // It is no fault: the job may have been superseded, or have expired. A retry could reach another job.
                 Log.SignalTooLate(log, error.Message);
                 error = null;
             }
@@ -337,7 +338,8 @@ public sealed partial class OutboxRelay(OutboxDatabase database, SchedClient cli
             "The outbox tables were not checked at startup. If they are missing, the first job creates them: {Why}")]
         public static partial void NotPrepared(ILogger logger, string why);
 
-        [LoggerMessage(7, LogLevel.Warning, "A signal from the outbox came too late, and was discarded: {Why}")]
+        [LoggerMessage(7, LogLevel.Warning,
+            "A signal from the outbox came too late or found no job, and was discarded: {Why}")]
         public static partial void SignalTooLate(ILogger logger, string why);
     }
 }

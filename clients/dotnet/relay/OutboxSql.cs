@@ -16,6 +16,9 @@ public sealed record OutboxSql
 {
     public const int MaxRowsPerRead = 256;
 
+    /// <summary>The start of a signal's ID. Unlike a job, whose ID can start alike, a signal has no queue.</summary>
+    public const string SignalIdPrefix = "signal ";
+
     public const string Reject = "UPDATE sched_outbox SET rejected = @why WHERE position = @position AND id = @id";
 
     public const string BlockDependent =
@@ -44,13 +47,20 @@ public sealed record OutboxSql
 
     private const string KeyVersion = "(SELECT version FROM sched_outbox_versions WHERE key_hash = @key)";
 
+    // A signal fails for good, as in a direct call, unless the relay's API token was the cause. So it neither blocks a
+    // later signal nor wins over it.
+    private const string IsFailedSignal =
+        $"(queue IS NULL AND id LIKE '{SignalIdPrefix}%' AND rejected NOT LIKE 'PERMISSION_DENIED%')";
+
     // Leaves out rows that were rejected for reusing a job ID or a batch name. Retrying those would succeed once the
     // original's retention expires, and would run the jobs a second time.
-    private const string IsRetryable = "rejected NOT LIKE 'JOB_ID_REUSED%' AND rejected NOT LIKE 'BATCH_EXISTS%'";
+    private const string IsRetryable =
+        $"rejected NOT LIKE 'JOB_ID_REUSED%' AND rejected NOT LIKE 'BATCH_EXISTS%' AND NOT {IsFailedSignal}";
 
     // A job that is never sent again does not block its key. A rejected row of a batch, which has no queue, always
     // blocks: the later rows would add jobs to another batch, or close an incomplete batch.
-    private const string IsBlocking = $"(rejected IS NOT NULL AND (queue IS NULL OR ({IsRetryable})))";
+    private const string IsBlocking =
+        $"(rejected IS NOT NULL AND NOT {IsFailedSignal} AND (queue IS NULL OR ({IsRetryable})))";
 
     // Any rejected row blocks its dependents, which would otherwise wait for an older job with its ID. A blocker with
     // another order hash can only be a dependency. A dependent with the same hash is read again, and held back each
@@ -111,8 +121,8 @@ public sealed record OutboxSql
 
     /// <summary>Inserts an unversioned operation. Returns its position and the transaction's ID.</summary>
     public string Add => $"""
-        INSERT INTO sched_outbox (namespace, id, operation, version, is_cancel, queue, order_hash)
-        VALUES (@namespace, @id, @operation, 0, 0, @queue, @order) {ReturnPosition}, {TransactionId}
+        INSERT INTO sched_outbox (namespace, id, operation, key_hash, version, is_cancel, queue, order_hash)
+        VALUES (@namespace, @id, @operation, @key, 0, 0, @queue, @order) {ReturnPosition}, {TransactionId}
         """;
 
     /// <summary>Like <see cref="Add"/> for a key's next operation, but first returns its version.</summary>
@@ -417,6 +427,19 @@ public sealed record OutboxSql
         AND (rejected IS NULL OR {IsBlocking})
         AND order_hash IN ({List("order", hashes)})
         GROUP BY order_hash
+        """;
+
+    /// <summary>
+    /// Returns a query for the rows that precede a page or lie in its gaps, and have one of some key hashes. It returns
+    /// each row's position, ID and key hash, 1 if it is a cancel, and 1 if it was rejected or is blocked.
+    /// </summary>
+    /// <param name="rows">The number of the page's rows, whose positions are in ascending order.</param>
+    /// <param name="hashes">The number of key hashes, which are the parameters <c>@key0</c> and so on.</param>
+    public string ReadEarlierOfKeys(int rows, int hashes) => $"""
+        SELECT position, id, key_hash, is_cancel, CASE WHEN rejected IS NOT NULL OR {IsBlocked} THEN 1 ELSE 0 END
+        FROM sched_outbox {ReadAllHint}
+        WHERE position < @position{rows - 1} AND position NOT IN ({List("position", rows)})
+        AND key_hash IN ({List("key", hashes)})
         """;
 
     /// <summary>

@@ -14,7 +14,7 @@ namespace Sched.Sdk.Relay;
 /// <param name="IsSuperseded">Whether a later operation on the same key has made this one unnecessary.</param>
 public sealed record OutboxRow(long Position, string Id, PreparedOperation Operation, bool IsSuperseded)
 {
-    /// <summary>Identifies the unique key, schedule, override or pause that is versioned; otherwise null.</summary>
+    /// <summary>Identifies the unique key, schedule, override or pause; otherwise null.</summary>
     public string? KeyHash { get; init; }
 
     /// <summary>The job's queue; null if the operation submits no job.</summary>
@@ -26,6 +26,10 @@ public sealed record OutboxRow(long Position, string Id, PreparedOperation Opera
     /// <summary>The positions of the rows in the same page that the cluster must accept first.</summary>
     public IReadOnlyList<long> Predecessors { get; set; } = [];
 
+    internal bool HasVersion => Operation.Version != 0;
+
+    internal bool IsSignal => Queue is null && Id.StartsWith(OutboxSql.SignalIdPrefix, StringComparison.Ordinal);
+
     /// <summary>The ordered queues that must exist before the operation is sent.</summary>
     internal IReadOnlyList<V1.OrderedQueue> Orderings { get; init; } = [];
 
@@ -36,7 +40,15 @@ public sealed record OutboxRow(long Position, string Id, PreparedOperation Opera
 /// <summary>The columns of a row to insert; see <see cref="OutboxRow"/>.</summary>
 /// <param name="IsCancel">Whether the operation cancels a unique key's jobs or deletes a schedule.</param>
 public sealed record NewOutboxRow(
-    string Id, ReadOnlyMemory<byte> Operation, string? KeyHash, bool IsCancel, string? Queue, string? OrderHash);
+    string Id, ReadOnlyMemory<byte> Operation, string? KeyHash, bool IsCancel, string? Queue, string? OrderHash)
+{
+    /// <summary>The key hash of a job that has a unique key but no version; otherwise null.</summary>
+    public string? UnversionedKeyHash { get; init; }
+}
+
+/// <summary>A row outside a page that has the unique key of a row in the page.</summary>
+/// <param name="IsStuck">Whether the row was rejected, or is blocked by a rejected row.</param>
+public sealed record OutboxKeyRow(long Position, string Id, bool IsCancel, bool IsStuck);
 
 /// <summary>A row that may create a dependency of a later row's job.</summary>
 public sealed record OutboxDependency(long Position, string Id, string? OrderHash, bool IsRejected);
@@ -98,14 +110,13 @@ public sealed class OutboxTable(
             Namespace,
             ("@id", operation.Id),
             ("@operation", operation.Operation.ToArray()),
+            ("@key", operation.KeyHash ?? operation.UnversionedKeyHash ?? (object)DBNull.Value),
             ("@queue", operation.Queue ?? (object)DBNull.Value),
             ("@order", operation.OrderHash ?? (object)DBNull.Value),
         ];
-        var added = await (operation.KeyHash is { } key
+        var added = await (operation.KeyHash is not null
             ? QueryAsync(
-                guard + _sql.AddVersioned,
-                cancellationToken,
-                [.. row, ("@key", key), ("@cancel", operation.IsCancel ? 1 : 0)])
+                guard + _sql.AddVersioned, cancellationToken, [.. row, ("@cancel", operation.IsCancel ? 1 : 0)])
             : QueryAsync(guard + _sql.Add, cancellationToken, row));
         return (Number(added[^1][0]), Number(added[^1][1]), operation.KeyHash is null ? 0 : Number(added[0][0]));
     }
@@ -156,6 +167,20 @@ public sealed class OutboxTable(
             static row => (string)row[0], static row => (Number(row[1]), Number(row[2])), StringComparer.Ordinal);
     }
 
+    /// <summary>Runs <see cref="OutboxSql.ReadEarlierOfKeys"/>, and groups the rows by key hash.</summary>
+    public async Task<ILookup<string, OutboxKeyRow>> ReadEarlierOfKeysAsync(
+        List<OutboxRow> page, string[] keyHashes, CancellationToken cancellationToken)
+    {
+        var rows = await QueryAsync(
+            _sql.ReadEarlierOfKeys(page.Count, keyHashes.Length),
+            cancellationToken,
+            [.. PositionsOf(page), .. List("key", keyHashes)]);
+        return rows.ToLookup(
+            static row => (string)row[2],
+            static row => new OutboxKeyRow(Number(row[0]), (string)row[1], Number(row[3]) > 0, Number(row[4]) > 0),
+            StringComparer.Ordinal);
+    }
+
     /// <summary>Runs <see cref="OutboxSql.ReadDependencies"/>.</summary>
     public async Task<List<OutboxDependency>> ReadDependenciesAsync(
         List<OutboxRow> page, IEnumerable<string> names, CancellationToken cancellationToken)
@@ -193,6 +218,9 @@ public sealed class OutboxTable(
         _sql.Remove(rows.Count),
         cancellationToken,
         [.. PositionsOf(rows), .. List("id", rows.Select(static row => row.Id))]);
+
+    public Task RemoveAsync(OutboxKeyRow row, CancellationToken cancellationToken) =>
+        QueryAsync(_sql.Remove(1), cancellationToken, ("@position0", row.Position), ("@id0", row.Id));
 
     public Task RejectAsync(OutboxRow row, string why, CancellationToken cancellationToken) => QueryAsync(
         OutboxSql.Reject,

@@ -13,7 +13,8 @@ public static class OutboxVersionHeader
         string.Create(CultureInfo.InvariantCulture, $"{version} {keyHash} {OutboxHash.OfSchema(schema)} {jobId}");
 
     /// <summary>Returns the headers that the check needs on a row's job; null if the row has no version.</summary>
-    internal static Dictionary<string, string>? HeadersOf(OutboxRow row, OutboxDatabase database) => row.KeyHash is null
-        ? null
-        : new(StringComparer.Ordinal) { [Name] = Format(row.Operation.Version, row.KeyHash, database.Schema!, row.Id) };
+    internal static Dictionary<string, string>? HeadersOf(OutboxRow row, OutboxDatabase database) =>
+        row is { HasVersion: true, KeyHash: { } key }
+            ? new(StringComparer.Ordinal) { [Name] = Format(row.Operation.Version, key, database.Schema!, row.Id) }
+            : null;
 }

@@ -103,6 +103,13 @@ public sealed partial class SchedClient
     internal static bool CanBeDiscarded(PreparedOperation operation) => TryParse(operation) is V1.JobSpec job
         && Messages.ToUnique(job.Unique) is { OnConflict: UniqueConflict.Reject or UniqueConflict.ReturnExisting };
 
+    internal static string? FindUniqueKey(PreparedOperation operation) => TryParse(operation) switch
+    {
+        V1.JobSpec job => job.Unique?.Key.OrNull(),
+        V1.CancelByUniqueKeyRequest cancel => cancel.UniqueKey,
+        _ => null,
+    };
+
     internal static WaitTargets? FindDependencies(PreparedOperation operation) => TryParse(operation) switch
     {
         V1.JobSpec job => Messages.ToTargets(job.After),

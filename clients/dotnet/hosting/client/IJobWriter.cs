@@ -94,7 +94,7 @@ public interface IJobWriter
     /// Sends a signal to a job, which keeps it until its handler calls <see cref="JobContext.WaitForSignalAsync{T}"/>.
     /// The first signal with a name wins. A direct call that is too late throws
     /// <see cref="ErrorReasons.SignalTooLate"/>. The outbox sends a signal after its job, and logs a warning if it is
-    /// too late.
+    /// too late or finds no job.
     /// </summary>
     /// <typeparam name="T">The value's type.</typeparam>
     /// <param name="id">The job's ID.</param>

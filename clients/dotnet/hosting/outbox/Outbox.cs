@@ -29,28 +29,31 @@ internal sealed class Outbox(
 
         OutboxTimesValidator.ValidateDue(request, time.GetUtcNow());
         var job = WaitInsteadOfConflict(CountFromNow(request)) with { Id = request.Id ?? NewId() };
-        var key = job.Unique is { OnConflict: UniqueConflict.Latest } unique ? HashOf("job", unique.Key) : null;
+        var key = job.Unique is { OnConflict: UniqueConflict.Latest } unique ? HashOfSets(unique.Key) : null;
         var prepared = client.PrepareSubmit(key is null ? job : OutboxVersionCheck.WithPlaceholderHeader(job));
         return new OutboxOperation(job.Id!, Protect(prepared), key)
         {
             OrderHash = job.Key is null ? null : HashOf("order", $"{job.Queue}\0{job.Key}"),
+            UnversionedKeyHash = key is null && job.Unique is { Key: var uniqueKey }
+                ? OutboxHash.OfUnversionedJob(NamespaceOf(client), uniqueKey)
+                : null,
             HasGeneratedId = request.Id is null,
             Job = job,
         };
     }
 
     public OutboxOperation NewCancel(string uniqueKey) =>
-        new($"cancel {uniqueKey} {NewId()}", SchedClient.PrepareCancelByUniqueKey(uniqueKey), HashOf("job", uniqueKey))
+        new($"cancel {uniqueKey} {NewId()}", SchedClient.PrepareCancelByUniqueKey(uniqueKey), HashOfSets(uniqueKey))
         {
             IsCancel = true,
         };
 
     /// <summary>The signals of one job and name are sent in order, so that the first to commit wins.</summary>
-    public OutboxOperation NewSignal(string id, string name, byte[] value) =>
-        new($"signal {id} {NewId()}", Protect(SchedClient.PrepareSignal(id, name, value)), keyHash: null)
-        {
-            OrderHash = HashOf("signal", $"{id}\n{name}"),
-        };
+    public OutboxOperation NewSignal(string id, string name, byte[] value) => new(
+        $"{OutboxSql.SignalIdPrefix}{id} {NewId()}", Protect(SchedClient.PrepareSignal(id, name, value)), keyHash: null)
+    {
+        OrderHash = HashOf("signal", $"{id}\n{name}"),
+    };
 
     /// <summary>Returns the operations of a batch. The relay sends them in order, as for an ordered queue.</summary>
     public IEnumerable<OutboxOperation> NewBatch(
@@ -276,6 +279,8 @@ internal sealed class Outbox(
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
 
     private string HashOf(string kind, string key) => OutboxHash.Of(NamespaceOf(client), kind, key);
+
+    private string HashOfSets(string uniqueKey) => OutboxHash.OfVersionedJob(NamespaceOf(client), uniqueKey);
 
     /// <summary>Inserts the operations' rows, and creates the tables if they are missing.</summary>
     private async Task InsertAsync(

@@ -14,8 +14,11 @@ public sealed class OutboxOperation
 
     internal PreparedOperation Prepared { get; }
 
-    /// <inheritdoc cref="OutboxRow.KeyHash"/>
+    /// <summary>Identifies the unique key, schedule, override or pause that is versioned; otherwise null.</summary>
     internal string? KeyHash { get; }
+
+    /// <inheritdoc cref="NewOutboxRow.UnversionedKeyHash"/>
+    internal string? UnversionedKeyHash { get; init; }
 
     /// <inheritdoc cref="OutboxRow.OrderHash"/>
     internal string? OrderHash { get; init; }
@@ -45,7 +48,8 @@ public sealed class OutboxOperation
     /// <summary>Describes the operation for a log.</summary>
     public override string ToString() => Id;
 
-    internal NewOutboxRow ToRow() => new(Id, Prepared.Bytes, KeyHash, IsCancel, Job?.Queue, OrderHash);
+    internal NewOutboxRow ToRow() =>
+        new(Id, Prepared.Bytes, KeyHash, IsCancel, Job?.Queue, OrderHash) { UnversionedKeyHash = UnversionedKeyHash };
 }
 
 /// <summary>Identifies the transaction in which an operation was written.</summary>

@@ -22,6 +22,12 @@ public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version 
     public bool CanBeDiscarded => SchedClient.CanBeDiscarded(this);
 
     /// <summary>
+    /// The unique key of the operation's job, or the unique key that it cancels; otherwise null. Apply a key's
+    /// operations one after the other, unless all of them have a version.
+    /// </summary>
+    public string? UniqueKey => SchedClient.FindUniqueKey(this);
+
+    /// <summary>
     /// The dependencies of the operation's jobs, or the job that it signals; otherwise null. Apply the operations that
     /// create them first.
     /// </summary>

@@ -48,6 +48,27 @@ public abstract partial class OutboxTests
     }
 
     [Fact]
+    public async Task Cancels_and_jobs_without_a_version_take_effect_in_order()
+    {
+        using var host = NewHost();
+        var client = host.Services.GetRequiredService<SchedClient>();
+        var options = new JobOptions { UniqueKey = _queue, Delay = Later };
+        var first = await CommitAsync(host, jobs => jobs.Enqueue(new Paid(1), options));
+        await CommitAsync(host, jobs => jobs.Enqueue(new Paid(2), options with { Delay = TooLate }));
+        await RunInAsync(host, jobs => jobs.Signal($"{_queue}-missing", "go", true));
+        await RelayAsync(host);
+        Assert.Equal(1, await CountAsync());
+
+        await RunInAsync(host, jobs => jobs.CancelByUniqueKey(_queue));
+        var last = await CommitAsync(host, jobs => jobs.Enqueue(new Paid(3), options));
+        await RelayAsync(host);
+
+        Assert.Equal(0, await CountAsync());
+        Assert.Equal(JobState.Cancelled, (await client.GetAsync(first.Id, Cancelled)).State);
+        Assert.Equal(JobState.Scheduled, (await client.GetAsync(last.Id, Cancelled)).State);
+    }
+
+    [Fact]
     public async Task A_version_rises_after_a_cleanup_and_despite_a_slow_clock()
     {
         const string Version = "SELECT MAX(version) FROM sched_outbox_versions";

@@ -56,19 +56,19 @@ public sealed class RelayCommandTests(OneNode node, PostgreSqlServer server)
     }
 
     [Fact]
-    public async Task The_function_hashes_a_fairness_key_and_a_schedule_as_the_dotnet_outbox_does()
+    public async Task The_function_hashes_keys_and_schedules_as_the_dotnet_outbox_does()
     {
         var database = await InstallAsync();
 
         await database.AddAsync("""
             [{"submit": {"id": "a", "type": "t", "key": "zoë"}}, {"signal": {"id": "a", "name": "n"}},
-            {"delete_schedule": {"names": "s"}}]
+            {"delete_schedule": {"names": "s"}}, {"submit": {"id": "b", "type": "t", "unique": {"key": "ü"}}}]
             """, "shop");
 
         Assert.Equal(
             [
                 OutboxHash.Of("shop", "order", "default\0zoë"), OutboxHash.Of("shop", "signal", "a\nn"),
-                OutboxHash.Of("shop", "schedule", "s"),
+                OutboxHash.Of("shop", "schedule", "s"), OutboxHash.OfUnversionedJob("shop", "ü"),
             ],
             await database.QueryAsync("SELECT COALESCE(key_hash, order_hash) FROM sched_outbox ORDER BY position"));
     }

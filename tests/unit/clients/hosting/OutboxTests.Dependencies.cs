@@ -53,6 +53,49 @@ public sealed partial class OutboxTests
         Assert.Equal(("job job 1 2", 0), (string.Join(' ', sent), Count("sched_outbox")));
     }
 
+    [Fact]
+    public void A_signal_to_a_missing_job_is_discarded_before_a_later_job_gets_that_ID()
+    {
+        using var shop = Start();
+        var sent = new List<string>();
+        Commit(shop, static jobs => jobs.Signal("a", "ok", 1));
+        Place(shop, 1, new() { Id = "a" });
+        Commit(shop, static jobs => jobs.Signal("a", "ok", 2));
+        shop.Cluster.Serve = call =>
+        {
+            sent.Add((call.Request<object>() as V1.SignalJobRequest)?.Value.ToStringUtf8() ?? "job");
+            return sent[^1] == "job" ? Accept(call)
+                : sent.Contains("job") ? new V1.SignalJobResponse()
+                : throw FakeCluster.Error(StatusCode.NotFound, ErrorReasons.JobNotFound);
+        };
+
+        Relay(shop);
+
+        Assert.Equal(("1 job 2", 0), (string.Join(' ', sent), Count("sched_outbox")));
+    }
+
+    [Theory]
+    [InlineData(ErrorReasons.JobNotFound, "2")]
+    [InlineData(ErrorReasons.TooManySignals, "2")]
+    [InlineData(ErrorReasons.PermissionDenied, "1 2")]
+    public void A_rejected_signal_keeps_its_turn_only_if_the_API_token_was_the_cause(string reason, string expected)
+    {
+        using var shop = Start();
+        var sent = new List<string>();
+        Commit(shop, static jobs => jobs.Signal("a", "ok", 1));
+        Run($"UPDATE sched_outbox SET rejected = '{reason}: No.'");
+        Commit(shop, static jobs => jobs.Signal("a", "ok", 2));
+        shop.Cluster.Serve = call =>
+        {
+            sent.Add(call.Request<V1.SignalJobRequest>().Value.ToStringUtf8());
+            return new V1.SignalJobResponse();
+        };
+
+        Relay(shop);
+
+        Assert.Equal(expected, string.Join(' ', sent));
+    }
+
     [Theory]
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, 0)]
     [InlineData(StatusCode.NotFound, ErrorReasons.QueueNotFound, 1)]
