@@ -15,6 +15,9 @@ type SqlTag = (strings: TemplateStringsArray, ...values: string[]) => PromiseLik
 
 const EXPECTED = "a pg client, or an adapter such as (...query) => tx.$queryRaw(...query)";
 
+// The last unfinished call of each transaction, by the transaction's ID.
+const lastCalls = new Map<string, Promise<void>>();
+
 export class TransactionWriter {
   readonly #sql: SqlTag;
 
@@ -24,10 +27,16 @@ export class TransactionWriter {
     else invalid("The transaction", EXPECTED, transaction);
   }
 
-  /** Starts the query before it returns, so the ID is that of the transaction in which the caller is now. */
-  async readId(): Promise<string> {
+  /**
+   * Passes the transaction's ID to `write`, after the transaction's earlier calls, which a codec may have delayed. It
+   * starts the query before it returns, so the ID is that of the transaction in which the caller is now.
+   */
+  async inTurn(write: (id: string) => Promise<void>): Promise<void> {
     const [row] = rowsOf(await this.#sql`SELECT txid_current()::text AS id`);
-    return typeof row?.id === "string" ? row.id : invalid("The result of the transaction's query", "its rows", row);
+    const id = typeof row?.id === "string" ? row.id : invalid("The result of the transaction's query", "its rows", row);
+    const call = Promise.allSettled([lastCalls.get(id)]).then(() => write(id));
+    lastCalls.set(id, call);
+    await call.finally(() => lastCalls.get(id) === call && lastCalls.delete(id));
   }
 
   /**

@@ -60,11 +60,15 @@ export class Outbox {
   async submitMany(jobs: Iterable<PreparedJob>): Promise<string[]> {
     const specs = specsOf(this.#services, jobs);
     const { submitter, transport } = this.#services;
-    const requests = specs.map(async (spec) =>
-      submitter.serialize(await transport.encoder.encodeJob(spec, spec.id), async (json) => json),
+    const ids: string[] = [];
+    const requests = specs.map(async (spec, index) =>
+      submitter.serialize(await transport.encoder.encodeJob(spec, spec.id), async (json, id) => {
+        ids[index] = id;
+        return json;
+      }),
     );
     await this.#write("submit", requests);
-    return specs.map(({ id }) => `${id}`);
+    return ids;
   }
 
   /** Records a job that replaces the waiting job of a unique key. A key's operations take effect in commit order. */
@@ -115,16 +119,24 @@ export class Outbox {
 
   async #write(kind: Kind, pending: Promise<string>[]): Promise<void> {
     const { transport } = this.#services;
-    const [requests, id = ""] = await Promise.all([Promise.all(pending), this.#writer?.readId()]);
-    if (!this.#writer) return recordInTestMode(transport, kind, requests);
+    const [writer, ready] = [this.#writer, Promise.all(pending)];
+    if (!writer) return recordInTestMode(transport, kind, await ready);
 
+    // A failure is thrown below, in its turn.
+    ready.catch(() => {});
+    await writer.inTurn(async (id) => {
+      const operations = this.#format(kind, await ready);
+      const warning = await writer.add(id, operations, namespaceOf(transport), isRelayCheckDue(transport));
+      if (warning) transport.client.logger.warn(warning);
+    });
+  }
+
+  #format(kind: Kind, requests: string[]): string {
     // The relay declares the ordered queues, because an operation would otherwise create them unordered.
-    const queues = [...transport.orderings].map(([name, ordering]) => ({ name, ordering }));
+    const queues = [...this.#services.transport.orderings].map(([name, ordering]) => ({ name, ordering }));
     const declares = queues.length > 0 && (kind === "submit" || kind === "put_schedule");
     const ordering = declares ? `,"declare_ordering":${JSON.stringify({ queues })}` : "";
-    const operations = `[${requests.map((request) => `{"${kind}":${request}${ordering}}`).join(",")}]`;
-    const warning = await this.#writer.add(id, operations, namespaceOf(transport), isRelayCheckDue(transport));
-    if (warning) transport.client.logger.warn(warning);
+    return `[${requests.map((request) => `{"${kind}":${request}${ordering}}`).join(",")}]`;
   }
 }
 

@@ -76,10 +76,11 @@ export class Submitter {
     return responses;
   }
 
-  /** Completes `spec`, and passes its JSON to `send`, within the job's span. The outbox stores the same JSON. */
-  serialize<T>(spec: WireJobSpec, send: (json: string) => Promise<T>): Promise<T> {
-    spec.id ??= newId();
-    return traceSubmit(spec, () => send(JSON.stringify(spec)));
+  /** Completes `spec`, and passes its JSON and ID to `send`, within the job's span. The outbox stores that JSON. */
+  serialize<T>(spec: WireJobSpec, send: (json: string, id: string) => Promise<T>): Promise<T> {
+    const id = spec.id ?? newId();
+    spec.id = id;
+    return traceSubmit(spec, () => send(JSON.stringify(spec), id));
   }
 
   /** Applies the codec, once. So a job whose ID is generated later needs no fingerprint. */

@@ -56,6 +56,8 @@ async function count(space: string): Promise<number> {
   return (await pool.query("SELECT FROM sched_outbox WHERE namespace = $1 AND rejected IS NULL", [space])).rows.length;
 }
 
+const KEY = Buffer.alloc(32);
+const aes = () => new AesGcmCodec({ keys: { a: KEY }, currentKeyId: "a", fingerprintKey: KEY });
 const relayed = () => eventually(async () => (await count(namespace)) === 0);
 const idsIn = async (queue: string) => (await list(`queue=${queue}`)).map(({ id }: Json) => id).sort();
 
@@ -105,8 +107,7 @@ it("keys, schedules and signals follow their last commit", async () => {
 });
 
 it("a client with a codec records only encoded values", async () => {
-  const key = Buffer.alloc(32);
-  const own = client({ codec: new AesGcmCodec({ keys: { a: key }, currentKeyId: "a", fingerprintKey: key }) });
+  const own = client({ codec: aes() });
   const job = own.prepare("t", "secret", { id: "encoded", key: "k", onDead: own.prepare("t", "secret") });
   const record = async (outbox: Outbox) => {
     await outbox.submitMany([job]);
@@ -122,6 +123,65 @@ it("a client with a codec records only encoded values", async () => {
   assert.equal(stored[0].signals.length, 1);
   assert.ok((await own.submitMany([job]))[0]?.duplicate);
   await own.signal("encoded", "go", "secret");
+});
+
+it("a client with a codec returns the IDs of its jobs", async () => {
+  const record = async (outbox: Outbox) => [
+    await outbox.submit("t", 1, { queue: "ids" }),
+    await outbox.setByUniqueKey("ids", "t", 1, { queue: "ids" }),
+  ];
+  const ids = await transact(record, "COMMIT", client({ codec: aes() }));
+  await relayed();
+
+  assert.deepEqual(ids.sort(), await idsIn("ids"));
+});
+
+it("concurrent calls keep their order with a slow codec", async () => {
+  const codec = aes();
+  const encode = codec.encode.bind(codec);
+  const connection = await pool.connect();
+  try {
+    // Each query queues behind those that the outbox has started, so a cancel that does not wait is recorded first.
+    codec.encode = async (data, key) => {
+      for (let i = 0; i < 3; i++) await connection.query("SELECT 1");
+      return encode(data, key);
+    };
+    const own = client({ codec });
+    await connection.query("BEGIN");
+    const set = own.in(connection).setByUniqueKey("slow", "t", 1, { delay: "1h" });
+    const invalid = assert.rejects(own.in(connection).putSchedule("slow", "t", { cron: 1 as never }), TypeError);
+    await Promise.all([set, invalid, own.in(connection).cancelByUniqueKey("slow")]);
+  } finally {
+    await connection.query("COMMIT");
+    connection.release();
+  }
+
+  await relayed();
+  assert.equal(await sched.findByUniqueKey("slow"), undefined);
+});
+
+it("a cancel and a submission with its unique key take effect in order", async () => {
+  const options = (uniqueKey: string) => ({ uniqueKey, delay: "1h" }) as const;
+  const keys = Array.from({ length: 20 }, (_, index) => `order-${index}`);
+  for (const key of keys) await sched.submit("t", 1, options(key));
+
+  const ids = await transact(async (outbox) => {
+    const added: string[] = [];
+    for (const key of keys) {
+      await outbox.cancelByUniqueKey(key);
+      added.push(await outbox.submit("t", 2, options(key)), await outbox.submit("t", 2, options(`${key}-new`)));
+      await outbox.cancelByUniqueKey(`${key}-new`);
+    }
+
+    return added;
+  });
+  await relayed();
+
+  const states = await Promise.all(ids.map(async (id) => (await sched.get(id)).state));
+  assert.deepEqual(
+    states,
+    keys.flatMap(() => ["SCHEDULED", "CANCELLED"]),
+  );
 });
 
 it("the relay creates a declared queue with its ordering", async () => {

@@ -284,3 +284,37 @@ async def test_the_examples_of_the_guide_submit_their_jobs(
     await relayed(database)
 
     assert len(await ids_in(sched, "receipts")) == 3
+
+
+async def test_concurrent_calls_keep_their_order_with_a_slow_codec(database: str, url: str, name: str) -> None:
+    loop = asyncio.get_running_loop()
+
+    class Slow(AesGcmCodec):
+        async def encode(self, data: bytes, key: str) -> bytes:
+            # Each query queues behind those that the outbox has started, so a cancel that does not wait comes first.
+            for _ in range(3):
+                await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(connection.execute("SELECT 1"), loop))
+            return await super().encode(data, key)
+
+    sched = AsyncSched(url, codec=Slow({"a": bytes(32)}, "a", bytes(32)))
+    async with await psycopg.AsyncConnection.connect(database) as connection:
+        await asyncio.gather(
+            sched.in_transaction(connection).set_by_unique_key(name, sched.prepare("t", 1, queue=name, delay="1h")),
+            sched.in_transaction(connection).cancel_by_unique_key(name),
+        )
+    await relayed(database)
+
+    assert await sched.find_by_unique_key(name) is None
+
+
+async def test_a_direct_submit_takes_a_prepared_job_as_the_outbox_does(database: str, url: str, name: str) -> None:
+    sched = AsyncSched(url)
+    job = sched.prepare("t", 1, queue=name)
+    with psycopg.connect(database) as connection:
+        sched.sync.in_transaction(connection).submit(job, id=name)
+    await relayed(database)
+
+    assert (await sched.submit(job, id=name)).duplicate
+    assert (await asyncio.to_thread(sched.sync.submit, job, id=name)).duplicate
+    with pytest.raises(TypeError, match="already has its arguments"):
+        await sched.submit(job, 2)

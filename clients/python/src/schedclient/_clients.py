@@ -231,9 +231,11 @@ class Sched(_Client, ScheduleMethods):
         """
         return self._define(JobDefinition, type, external, options)
 
-    def submit(self, type: str, payload: object = None, **options: Unpack[JobOptions]) -> JobHandle[Any]:
-        """Submits a job of any type, such as one that another application handles."""
-        return self._core.submit(self.prepare(type, payload, **options), JobHandle)
+    def submit(
+        self, type: PreparedJob[Any] | str, payload: object = None, **options: Unpack[JobOptions]
+    ) -> JobHandle[Any]:
+        """Submits a prepared job, or a job of any type, such as one that another application handles."""
+        return self._core.submit(self._core.to_prepared(type, payload, options), JobHandle)
 
     def submit_many(self, jobs: Iterable[PreparedJob[R]]) -> list[JobHandle[R]]:
         """Submits prepared jobs, in order. Raises ``SubmitManyError`` if any job is rejected."""
@@ -358,9 +360,11 @@ class AsyncSched(_Client, AsyncScheduleMethods):
         """
         return self._define(AsyncJobDefinition, type, external, options)
 
-    async def submit(self, type: str, payload: object = None, **options: Unpack[JobOptions]) -> AsyncJobHandle[Any]:
-        """Submits a job of any type, such as one that another application handles."""
-        return await self._core.submit_async(self.prepare(type, payload, **options), AsyncJobHandle)
+    async def submit(
+        self, type: PreparedJob[Any] | str, payload: object = None, **options: Unpack[JobOptions]
+    ) -> AsyncJobHandle[Any]:
+        """Submits a prepared job, or a job of any type, such as one that another application handles."""
+        return await self._core.submit_async(self._core.to_prepared(type, payload, options), AsyncJobHandle)
 
     async def submit_many(self, jobs: Iterable[PreparedJob[R]]) -> list[AsyncJobHandle[R]]:
         """Submits prepared jobs, in order. Raises ``SubmitManyError`` if any job is rejected."""

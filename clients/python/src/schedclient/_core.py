@@ -6,7 +6,7 @@ import json
 import os
 import secrets
 import time
-from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Sequence
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar, cast
 
@@ -26,7 +26,7 @@ from ._encoder import Encoder
 from ._errors import SchedError, SubmitManyError
 from ._models import BatchInfo, JobInfo, Json
 from ._names import job_type_of
-from ._options import CONTINUATIONS, IMPLICIT_QUEUE, PreparedJob, fields_of, merge_options
+from ._options import CONTINUATIONS, IMPLICIT_QUEUE, JobOptions, PreparedJob, check_options, fields_of, merge_options
 from ._scalars import check_text, show
 from ._submitter import Links, Outcome, Submitter, links_of
 from ._transport import Transport, back_off, segment
@@ -81,6 +81,15 @@ class Core:
         if (submitter := self._submitter) is None or submitter.io is not io:
             submitter = self._submitter = Submitter(self.transport, io)
         return submitter
+
+    def to_prepared(self, job: PreparedJob[Any] | str, payload: object, options: Mapping[str, Any]) -> PreparedJob[Any]:
+        """Takes the arguments of ``submit``: a prepared job, or a job type and a payload."""
+        checked = check_options(options, JobOptions)
+        if not isinstance(job, PreparedJob):
+            return self.prepare(job, payload, checked)
+        if payload is not None:
+            raise TypeError(f"The prepared job '{job.type}' already has its arguments. Pass them to prepare().")
+        return job._using(checked)
 
     def prepare(self, job_type: str, payload: object, options: Json) -> PreparedJob[Any]:
         """Prepares a job by its type. If this client defines the type, the definition's options apply."""

@@ -1,12 +1,13 @@
 """The transactional outbox. See docs/develop/outbox.md."""
 
+import asyncio
 import json
 import logging
 import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Unpack
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakValueDictionary
 
 from . import _io, _tracing
 from ._codec import UNTYPED, encode_request
@@ -14,7 +15,7 @@ from ._core import Core, check_prepared, with_unique_key
 from ._errors import error_from_json
 from ._handles import JobHandle
 from ._models import Json
-from ._options import JobOptions, JobRef, JobTemplate, PreparedJob, ScheduleOptions, check_options, job_id
+from ._options import JobOptions, JobRef, JobTemplate, PreparedJob, ScheduleOptions, job_id
 from ._scalars import check_flag, check_text
 from ._schedules import put_request
 from ._transactions import Rows, async_query_in, first_column, query_in
@@ -32,6 +33,9 @@ _ADD = (
 )
 
 _next_relay_checks = WeakKeyDictionary[Core, float]()
+
+# Keeps the concurrent calls of a transaction in order, although a codec delays some. The key has the transaction's ID.
+_turns = WeakValueDictionary[tuple[asyncio.AbstractEventLoop, str], asyncio.Lock]()
 
 log = logging.getLogger("schedclient")
 
@@ -56,13 +60,7 @@ class _Recorder:
         self._core = core
 
     def _job(self, job: PreparedJob[Any] | str, payload: object, options: Mapping[str, Any]) -> _Operations:
-        checked = check_options(options, JobOptions)
-        if isinstance(job, str):
-            return self._jobs([self._core.prepare(job, payload, checked)])
-        check_prepared(job)
-        if payload is not None:
-            raise TypeError(f"The prepared job '{job.type}' already has its arguments. Pass them to prepare().")
-        return self._jobs([job._using(checked)])
+        return self._jobs([self._core.to_prepared(job, payload, options)])
 
     def _jobs(self, jobs: Iterable[PreparedJob[Any]]) -> _Operations:
         requests = []
@@ -229,8 +227,9 @@ class AsyncOutbox(_Recorder):
             await _io.run(self._record_in_test_mode(operations))
         else:
             transaction = await self._query(_READ_ID, [])
-            stored = await _io.run(self._apply_codec(operations)) if self._core.encoder.has_codec else operations
-            _check_added(await self._query(_ADD, self._values(stored, transaction)))
+            async with _turns.setdefault((asyncio.get_running_loop(), first_column(transaction[0])), asyncio.Lock()):
+                stored = await _io.run(self._apply_codec(operations)) if self._core.encoder.has_codec else operations
+                _check_added(await self._query(_ADD, self._values(stored, transaction)))
         return operations
 
 
