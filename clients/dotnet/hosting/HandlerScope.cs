@@ -18,10 +18,15 @@ internal sealed partial class HandlerScope(
     // An error quotes its payload, so submitters can cause any number of different errors.
     private const int MaxLoggedErrors = 1_000;
 
+    private const string SeeLog = "The details can quote a value, so only the worker's log has them.";
+
     // Deserialization errors already logged. Each is logged once, because it may affect thousands of jobs.
     private readonly ConcurrentDictionary<(string Type, string Why), bool> _unreadable = [];
 
     public JobFactory Factory => factory;
+
+    // A serializer's error would reveal what the codec protects, unless the worker encodes it.
+    private bool HidesValues => settings.Codec is not null && !settings.EncodeErrors;
 
     public async ValueTask<JobResult> RunAsync(JobEntry entry, JobContext job, CancellationToken cancellationToken)
     {
@@ -57,6 +62,11 @@ internal sealed partial class HandlerScope(
             // The worker must see the failure, even inside the exceptions below, so that a requeue reopens the group.
             throw;
         }
+        catch (JobFailedException failure) when (failure.Summary is not null && HidesValues)
+        {
+            Log.Failed(log, job.Id, failure.Message);
+            return JobResult.Fail($"{failure.Summary}. {SeeLog}");
+        }
         catch (JobFailedException failure)
         {
             return JobResult.Fail(failure.Message);
@@ -76,7 +86,7 @@ internal sealed partial class HandlerScope(
                 Log.Unreadable(log, job.Type, job.Id, error.Message);
             }
 
-            return JobResult.Unsupported(error.Message);
+            return JobResult.Unsupported(HidesValues ? $"This build cannot read the message. {SeeLog}" : error.Message);
         }
         finally
         {
@@ -151,5 +161,8 @@ internal sealed partial class HandlerScope(
             + "succeeded, unless a step was interrupted. To have incomplete work run again, call "
             + "cancellationToken.ThrowIfCancellationRequested().")]
         public static partial void MayBeHalfDone(ILogger logger, string id, string type, StopReason reason);
+
+        [LoggerMessage(4, LogLevel.Error, "Job '{Id}' has failed permanently. {Why}")]
+        public static partial void Failed(ILogger logger, string id, string why);
     }
 }

@@ -22,4 +22,10 @@ public sealed class JobFailedException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>The reason without the serializer's error, which can quote a value; null if it has none.</summary>
+    internal string? Summary { get; private init; }
+
+    internal static JobFailedException OfSerializer(string summary, Exception error) =>
+        new($"{summary}: {error.Message}", error) { Summary = summary };
 }

@@ -24,8 +24,15 @@ const CONTROL_CHARACTER = /(?![\t\n\r])\p{Cc}/u;
 
 type Message = Record<string, unknown>;
 
+/**
+ * Who wrote an attempt's error. The client's own errors can quote a value, so they are always encoded. The codec's stay
+ * clear, because they explain why nothing can be decoded.
+ */
+export type ErrorSource = "handler" | "client" | "codec";
+
 /** The fields of a job, a child or a trigger that concern its payload. */
 interface WithPayload {
+  type?: string | undefined;
   key?: string | undefined;
   payload?: string | undefined;
   payload_base64?: string | undefined;
@@ -54,18 +61,21 @@ export class Encoder {
 
   /** Empty text stays empty. */
   async encodeText(text: string, key: string, scope?: string): Promise<string> {
-    return (await this.#encode(Buffer.from(text), key, scope)) ?? text;
+    return this.#codec && text !== "" ? this.#encode(this.#codec, Buffer.from(text), key, scope) : text;
   }
 
-  /** Returns a copy with the payloads of the job and its follow-ups encoded. */
+  /**
+   * Returns a copy with the payloads of the job and its follow-ups encoded. An empty payload is encoded too, to keep the
+   * job from workers without the codec. A trigger, which has no type, keeps its schedule's payload if it has none.
+   */
   async encodeJob<Job extends WithPayload>(job: Job, scope: string | undefined, inheritedKey = ""): Promise<Job> {
-    if (!this.#codec) return job;
+    if (!this.#codec || (job.type ?? job.payload ?? job.payload_base64) === undefined) return job;
     const key = job.key || inheritedKey;
     const data = job.payload_base64 ? Buffer.from(job.payload_base64, "base64") : Buffer.from(job.payload ?? "");
-    const payload = await this.#encode(data, key, scope);
     return {
       ...job,
-      ...(payload && { payload, payload_base64: undefined }),
+      payload: await this.#encode(this.#codec, data, key, scope),
+      payload_base64: undefined,
       on_success: await this.encodeFollowUp(job.on_success, scope, key),
       on_dead: await this.encodeFollowUp(job.on_dead, scope, key),
     };
@@ -82,12 +92,13 @@ export class Encoder {
   }
 
   /** Encodes an attempt's error, if the client should. Never throws. */
-  async encodeError(error: string, key: string): Promise<string> {
-    if (!this.#encodesErrors || error === "" || error.startsWith("CODEC_FAILED: ")) return error;
+  async encodeError(error: string, key: string, source: ErrorSource): Promise<string> {
+    const [codec, isSecret] = [this.#codec, source === "handler" ? this.#encodesErrors : source === "client"];
+    if (!codec || !isSecret || error === "") return error;
     const headline = error.startsWith("RUN_TIMEOUT") ? `RUN_TIMEOUT: ${ENCODED_ERROR}` : ENCODED_ERROR;
     const parts = ERROR_PARTS.map(([start, end]) => Buffer.from(error).subarray(start, end));
     try {
-      const encoded = await Promise.all(parts.map((part) => this.#encodeAnyBytes(part, key)));
+      const encoded = await Promise.all(parts.map((part) => part.length > 0 && this.#encode(codec, part, key)));
       return [headline, ...encoded].filter(Boolean).join("\n");
     } catch (failure) {
       return `${headline} Its text was lost. ${messageOf(failure)}`;
@@ -127,14 +138,7 @@ export class Encoder {
     return response;
   }
 
-  // A value that is encoded already, as in a copy of a job, stays as it is.
-  async #encode(data: Buffer, key: string, scope: string | undefined): Promise<string | undefined> {
-    return isEncoded(data.toString("latin1", 0, 16)) ? undefined : this.#encodeAnyBytes(data, key, scope);
-  }
-
-  async #encodeAnyBytes(data: Buffer, key: string, scope?: string): Promise<string | undefined> {
-    const codec = this.#codec;
-    if (!codec || data.length === 0) return undefined;
+  async #encode(codec: PayloadCodec, data: Buffer, key: string, scope?: string): Promise<string> {
     const scoped = scope ? Buffer.concat([Buffer.from(`${scope}\0`), data]) : undefined;
     const fingerprint = scoped ? await this.#fingerprint(codec, scoped, key) : Buffer.alloc(0);
     return formatEncoded(codec.name, key, fingerprint, await callCodec("encode", () => codec.encode(data, key)));
@@ -181,7 +185,9 @@ function* findEncoded(message: Message, fields: string[]): Generator<[Message, s
 // Sets a bytes field as the HTTP API would have returned it.
 function setBytes(message: Message, name: string, data: Buffer): void {
   const text = isUtf8(data) ? data.toString() : undefined;
-  if (text === undefined || CONTROL_CHARACTER.test(text)) {
+  if (text === "") {
+    delete message[name];
+  } else if (text === undefined || CONTROL_CHARACTER.test(text)) {
     delete message[name];
     message[`${name}_base64`] = data.toString("base64");
   } else {

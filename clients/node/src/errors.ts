@@ -108,6 +108,9 @@ export class Fail extends Error {
   override readonly name = "Fail";
 }
 
+/** A permanent failure that the client has detected. Its message can quote a value. */
+export class ClientFail extends Fail {}
+
 /** Throw this from a handler to run the job again later. This does not use an attempt. */
 export class Snooze extends Error {
   override readonly name = "Snooze";

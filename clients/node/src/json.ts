@@ -1,6 +1,6 @@
 // Payloads and results are stored as JSON text, so that every client reads the same value, including a bare string.
 import { inspect, types } from "node:util";
-import { Fail, messageOf, ResultError } from "./errors.js";
+import { ClientFail, messageOf, ResultError } from "./errors.js";
 import type { WireLease, WireResult } from "./wire.js";
 
 const JSON_TYPE = "application/json";
@@ -49,7 +49,7 @@ function parsePayload(json: string): unknown {
   try {
     return JSON.parse(json);
   } catch (error) {
-    throw new Fail(`The payload is not valid JSON: ${messageOf(error)}`);
+    throw new ClientFail(`The payload is not valid JSON: ${messageOf(error)}`);
   }
 }
 

@@ -90,6 +90,61 @@ describe("codec", { concurrency: 6 }, () => {
     assert.deepEqual(Object.fromEntries(seen), payloads);
   });
 
+  it("a payload that looks encoded is encoded too", async (t) => {
+    const { sched, read } = await connect({ codec: aes() });
+    const echo = sched.job<string>("echo", { contentType: "text/plain" }, (payload) => payload);
+    const text = `sched-encoded:aes-gcm:::${SECRET}`;
+
+    const handle = await echo.submit(text);
+
+    assert.doesNotMatch((await read(`jobs/${handle.id}`)).payload, /secret/);
+    work(t, sched);
+    assert.equal(await handle.result(), text);
+  });
+
+  it("a job without a payload waits for a worker with the codec", async (t) => {
+    const { sched, client, read } = await connect({ codec: aes() });
+    const plain = client();
+    plain.job("t", {}, () => SECRET);
+    const handle = await sched.submit("t");
+    work(t, plain);
+
+    await eventually(async () => /CODEC_MISSING|SUCCEEDED/.test(JSON.stringify(await read(`jobs/${handle.id}`))));
+
+    assert.equal((await read(`jobs/${handle.id}`)).result, undefined);
+  });
+
+  it("a trigger without a payload keeps the schedule's payload", async (t) => {
+    const { sched } = await connect({ codec: aes() });
+    await sched.putSchedule("s", sched.job<string>("echo", {}, (text) => text).prepare(SECRET), { manual: true });
+    work(t, sched);
+
+    assert.equal(await (await sched.trigger("s")).result(), SECRET);
+  });
+
+  it("the client's errors about a value are encoded even without encodeErrors", async (t) => {
+    const { sched, requests } = await observe(t, undefined, { codec: aes() });
+    const job = sched.job<unknown>("t", {}, (_, job) => job.step("s", () => new Set([SECRET])));
+    work(t, sched);
+
+    const invalid = await job.submit(Buffer.from("secret {"), { contentType: "application/json" });
+    const errors = [(await invalid.wait()).error, (await (await job.submit(1)).wait()).error];
+
+    for (const error of errors) assert.match(error ?? "", /secret/);
+    assert.doesNotMatch(JSON.stringify(requests), /secret/);
+  });
+
+  it("a handler's error that looks like the codec's is encoded too", async (t) => {
+    const { sched, read } = await connect({ codec: aes(), encodeErrors: true });
+    const job = sched.job("t", {}, () => Promise.reject(new Fail(`CODEC_FAILED: ${SECRET}`)));
+    work(t, sched);
+
+    const handle = await job.submit();
+
+    assert.equal((await handle.wait()).error, `CODEC_FAILED: ${SECRET}`);
+    assert.doesNotMatch(JSON.stringify(await read(`jobs/${handle.id}`)), /secret/);
+  });
+
   it("a repeat with a rotated key is a duplicate, but equal values of two jobs look unrelated", async () => {
     const { client, read } = await connect();
     const [before, after] = [client({ codec: aes() }), client({ codec: aes({ old: OLD, "much-newer": NEW }) })];
@@ -178,12 +233,14 @@ describe("codec", { concurrency: 6 }, () => {
 
   it("a result that cannot be encoded fails the attempt", async (t) => {
     const inner = aes();
-    let failures = 1;
+    let failures = 0;
     const encode = (data: Buffer, key: string) =>
       failures-- > 0 ? Promise.reject(new Error("The key store is down.")) : inner.encode(data, key);
     const [decode, fingerprint] = [inner.decode.bind(inner), inner.fingerprint.bind(inner)];
-    const { sched, read } = await connect({ codec: { name: "flaky", encode, decode, fingerprint } });
+    const codec = { name: "flaky", encode, decode, fingerprint };
+    const { sched, read } = await connect({ codec, encodeErrors: true });
     const handle = await sched.job("t", FAST_RETRY, (_, job) => job.attempt).submit();
+    failures = 1;
     work(t, sched);
 
     assert.equal(await handle.result(), 2);
@@ -216,7 +273,8 @@ describe("codec", { concurrency: 6 }, () => {
   });
 
   it("values above the size limit can be stored elsewhere", async (t) => {
-    const { sched } = await connect({ codec: (await recipe("offloadingCodec"))(aes(), new Map()) });
+    const bucket = new Map<string, Buffer>();
+    const { sched } = await connect({ codec: (await recipe("offloadingCodec"))(aes(), bucket) });
     const large = "x".repeat(1 << 20);
     const child = sched.job<string>("child", {}, (payload) => payload);
     const parent = sched.job<string>("parent", {}, async (payload, job) => {
@@ -225,9 +283,10 @@ describe("codec", { concurrency: 6 }, () => {
     });
     work(t, sched);
 
-    const handle = await parent.submit(large);
+    const handle = await parent.submit(large, { key: "acme/eu" });
     await handle.signal("go", large);
 
     assert.ok(`${await handle.result()}` === `${[large, large, "small"]}`);
+    assert.deepEqual(new Set([...bucket.keys()].map((name) => name.split("/")[0])), new Set(["key-acme%2Feu"]));
   });
 });

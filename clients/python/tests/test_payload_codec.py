@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from schedclient import AesGcmCodec, AsyncSched, CodecError, JobState, ResultError, current_job
+from schedclient import AesGcmCodec, AsyncSched, CodecError, Fail, JobState, ResultError, current_job
 
 from .support import SOURCE, Proxy, eventually
 
@@ -87,6 +87,83 @@ async def test_no_request_has_any_kind_of_value_in_the_clear(proxy: Proxy, name:
     assert "secret" not in f"{[each.body for each in proxy.requests]}{base64.b64decode(signal)!r}"
 
 
+async def test_a_payload_that_looks_encoded_is_encoded_too(proxy: Proxy, name: str) -> None:
+    sched, text = AsyncSched(proxy.url, codec=aes()), f"sched-encoded:aes-gcm:::{SECRET}"
+    sched.job("echo", queue=name)(lambda text: text)
+
+    handle = await sched.submit("echo", text, content_type="text/plain")
+
+    assert "secret" not in f"{[each.body for each in proxy.requests]}"
+    async with sched.worker():
+        assert await handle.result() == text
+
+
+async def test_a_job_without_a_payload_waits_for_a_worker_with_the_codec(url: str, name: str) -> None:
+    sched, plain = AsyncSched(url, codec=aes()), AsyncSched(url)
+    handle = await sched.submit("t", queue=name)
+    for each in (sched, plain):
+        each.job("t", queue=name)(lambda text="default": text)
+
+    async with plain.worker():
+        await eventually(handle.get, lambda job: "CODEC_MISSING" in job.wait_reason or job.state == JobState.SUCCEEDED)
+    assert (await handle.get()).state != JobState.SUCCEEDED
+    async with sched.worker():
+        assert await handle.result() == "default"
+
+
+async def test_a_trigger_without_a_payload_keeps_the_payload_of_its_schedule(url: str, name: str) -> None:
+    sched = AsyncSched(url, codec=aes())
+    await sched.put_schedule(name, sched.job("echo", queue=name)(lambda text: text).prepare(SECRET), manual=True)
+
+    async with sched.worker():
+        assert await (await sched.trigger(name)).result() == SECRET
+
+
+async def test_the_clients_errors_about_a_value_are_encoded_without_encode_errors(proxy: Proxy, name: str) -> None:
+    sched = AsyncSched(proxy.url, codec=aes())
+
+    @sched.job(queue=name)
+    def count(counts: dict[int, int]) -> None:
+        pass
+
+    @sched.job(queue=name)
+    def store() -> None:
+        value: Any = SECRET
+        current_job().step("step", lambda: value, int)
+
+    @sched.job(queue=name)
+    def numbers() -> dict[int, int]:
+        return {}
+
+    @sched.job(queue=name, max_attempts=1)
+    def follow() -> None:
+        current_job().predecessor_result(numbers)
+
+    first = sched.job("first", queue=name, on_success=follow.prepare())(lambda: {SECRET: 1})
+    async with sched.worker():
+        unreadable = await sched.submit("count", {"counts": {SECRET: 1}})
+        await eventually(unreadable.get, lambda job: "encoded" in job.wait_reason or SECRET in job.wait_reason)
+        assert SECRET in (await (await store.submit()).wait()).error
+        handle = await first.submit()
+        done = await eventually(handle.get, lambda job: "followed_by" in job.raw)
+        assert SECRET in (await sched.wait(done.raw["followed_by"])).error
+
+    assert "secret" not in f"{[each.body for each in proxy.requests]}"
+
+
+async def test_an_error_of_a_handler_that_looks_like_the_codecs_is_encoded_too(proxy: Proxy, name: str) -> None:
+    sched = AsyncSched(proxy.url, codec=aes(), encode_errors=True)
+
+    @sched.job(queue=name)
+    def dying() -> None:
+        raise Fail(f"CODEC_FAILED: {SECRET}")
+
+    async with sched.worker():
+        assert (await (await dying.submit()).wait()).error == f"CODEC_FAILED: {SECRET}"
+
+    assert "secret" not in f"{[each.body for each in proxy.requests]}"
+
+
 async def test_a_repeat_with_a_rotated_key_is_a_duplicate(url: str, name: str) -> None:
     async def call(sched: AsyncSched) -> tuple[bool, bool, str]:
         job = await sched.submit("t", 1, id=name, queue=name)
@@ -111,11 +188,11 @@ async def test_a_job_waits_for_an_unknown_key_and_dies_of_a_deleted_one(url: str
             caught.append(error)
 
     owner, lacking = AsyncSched(url, codec=aes()), AsyncSched(url, codec=aes(new=NEW))
-    deleted = AsyncSched(url, codec=aes(old=None, new=NEW))
+    deleted = AsyncSched(url, codec=aes(old=None, new=NEW), encode_errors=True)
     for sched in (lacking, deleted):
         sched.job(queue=name)(wait)
-    handle = await owner.submit("wait", None if in_step else {"text": SECRET}, queue=name)
-    await handle.signal("go")
+    handle = await (AsyncSched(url) if in_step else owner).submit("wait", {"text": SECRET}, queue=name)
+    await owner.signal(handle.id, "go")
 
     async with lacking.worker():
         await eventually(handle.get, lambda job: "The key 'old' is unknown" in job.wait_reason)

@@ -73,7 +73,7 @@ public static class JobContextResultExtensions
         }
         catch (JsonException error)
         {
-            throw new JobFailedException($"{subject} is not a {typeof(TResult).Name}: {error.Message}", error);
+            throw JobFailedException.OfSerializer($"{subject} is not a {typeof(TResult).Name}", error);
         }
     }
 }

@@ -63,7 +63,7 @@ internal static class PayloadSerializer
         }
         catch (JsonException error)
         {
-            throw new JobFailedException($"The payload is not valid JSON: {error.Message}", error);
+            throw JobFailedException.OfSerializer("The payload is not valid JSON", error);
         }
     }
 
@@ -93,8 +93,8 @@ internal static class PayloadSerializer
         }
         catch (Exception error) when (CheckedJson.IsSerializerError(error))
         {
-            throw new JobFailedException(
-                $"The handler finished, but its {type.Type.Name} cannot be serialized as JSON: {error.Message}", error);
+            throw JobFailedException.OfSerializer(
+                $"The handler finished, but its {type.Type.Name} cannot be serialized as JSON", error);
         }
     }
 

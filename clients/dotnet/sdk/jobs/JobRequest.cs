@@ -286,7 +286,7 @@ public sealed record JobRequest
     internal V1.JobSpec ToMessage(string? id)
     {
         var message = ToCommon(id);
-        message.Payload = ByteString.CopyFrom(Content.Span);
+        message.Payload = UndecodedValues.Has(Content) ? Content : ByteString.CopyFrom(Content.Span);
         return message;
     }
 

@@ -532,7 +532,7 @@ public sealed class ScheduleClient
             if (payload is not null)
             {
                 var schedule = _core.Caller.Encoder.HasCodec ? await GetAsync(name, cancellationToken) : null;
-                request.Payload = await _core.Caller.Encoder.EncodeAsync(
+                request.Payload = await _core.Caller.Encoder.EncodePayloadAsync(
                     payload, schedule?.Proto.Spec.Job.Key ?? "", request.OperationId, cancellationToken);
             }
 

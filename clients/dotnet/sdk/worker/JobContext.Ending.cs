@@ -32,14 +32,15 @@ public sealed partial class JobContext
 
     /// <summary>Fails the job permanently. Returns the exception for the caller to throw.</summary>
     internal Exception Fail(string message, Exception? cause = null) =>
-        EndWith(new InvalidOperationException(message, cause), JobResult.Fail(message));
+        EndWith(new InvalidOperationException(message, cause), JobResult.Fail(message).From(ErrorSource.Client));
 
     /// <summary>Leaves the job to another build, without using an attempt. Returns the exception to throw.</summary>
     internal Exception Unreadable(string subject, Exception? cause)
     {
         var message = $"This build cannot read {subject}. Deploy a build that can, or {StartOverHint}. {cause?.Message}"
             .TrimEnd();
-        return EndWith(new JobSuspendedException(message, cause), JobResult.Unsupported(message));
+        return EndWith(
+            new JobSuspendedException(message, cause), JobResult.Unsupported(message).From(ErrorSource.Client));
     }
 
     /// <summary>Deserializes a stored value, or ends the attempt with <see cref="Unreadable"/>.</summary>

@@ -44,6 +44,8 @@ public sealed class JobResult
 
     internal string Error { get; }
 
+    internal ErrorSource ErrorSource { get; private init; }
+
     /// <summary>The delay before the job runs again. Zero: use the job's retry policy.</summary>
     internal TimeSpan Delay { get; private init; }
 
@@ -147,8 +149,16 @@ public sealed class JobResult
             CultureInfo.InvariantCulture,
             $"RUN_TIMEOUT: it ran for longer than {runTimeout.TotalSeconds} s. {words}").TrimEnd());
 
-    internal JobResult WithError(string error) =>
-        new(Kind, error) { WholeOutput = WholeOutput, Delay = Delay, Until = Until, PausesQueue = PausesQueue };
+    internal JobResult From(ErrorSource source) => WithError(Error, source);
+
+    internal JobResult WithError(string error, ErrorSource source) => new(Kind, error)
+    {
+        WholeOutput = WholeOutput,
+        Delay = Delay,
+        Until = Until,
+        PausesQueue = PausesQueue,
+        ErrorSource = source,
+    };
 
     // Clamps a delay to the allowed range. It does not throw, because the handler has already done its work, and an
     // exception would make the job run again.

@@ -2,7 +2,9 @@ import { format } from "node:util";
 import { CodecError, KeyDeletedError } from "../codec.js";
 import { MAX_PROGRESS_NOTE_CHARS, MAX_RESULT_BYTES } from "../contract.js";
 import { childSpecs } from "../definition.js";
+import type { ErrorSource } from "../encoder.js";
 import {
+  ClientFail,
   describeError,
   Fail,
   findChildFailure,
@@ -63,6 +65,8 @@ export class Attempt {
   readonly #cleanups: Cleanups;
   readonly #controller = new AbortController();
   readonly #scope = new AttemptScope((error, origin) => this.#onUncaught(error, origin));
+  /** Set if the handler has not written the error of its ack. */
+  #errorSource: { ack: WireAck; source: ErrorSource } | undefined;
   #onAbort: (() => void) | undefined;
   #isLeftToExpire = false;
   #isAcknowledged = false;
@@ -154,7 +158,8 @@ export class Attempt {
   }
 
   async #encodeError(ack: WireAck): Promise<WireAck> {
-    const encode = (error: string) => this.#requests.encoder.encodeError(error, this.#requests.key);
+    const source = this.#errorSource?.ack === ack ? this.#errorSource.source : "handler";
+    const encode = (error: string) => this.#requests.encoder.encodeError(error, this.#requests.key, source);
     if ("retry" in ack) return { retry: await encode(ack.retry) };
     if ("fail" in ack) return { fail: await encode(ack.fail) };
     if ("unreadable_payload" in ack) return { unreadable_payload: await encode(ack.unreadable_payload) };
@@ -219,7 +224,7 @@ export class Attempt {
       const result = encodeResult(await deadlockDetector.observe(job, traced));
       return { success: result && this.#limit(encoder.hasCodec ? await encoder.encodeText(result, key) : result) };
     } catch (error) {
-      if (error instanceof CodecError) return this.#ackOfCodecError(error);
+      if (error instanceof CodecError) return this.#from("codec", this.#ackOfCodecError(error));
       const failure = findChildFailure(error);
       if (failure) {
         return { fail: truncate(error === failure ? failure.message : `${messageOf(error)}\n${failure.message}`) };
@@ -227,7 +232,7 @@ export class Attempt {
 
       if (error instanceof UnreadableState) {
         this.#services.logger.error(`Job '${this.#job.id}' waits for another build. ${error.message}`);
-        return { unreadable_payload: truncate(error.message) };
+        return this.#from("client", { unreadable_payload: truncate(error.message) });
       }
 
       if (error instanceof Snooze) return { snooze: error.delay };
@@ -236,6 +241,7 @@ export class Attempt {
         return { rate_limited: { ...pause, message: truncate(error.reason) } };
       }
 
+      if (error instanceof ClientFail) return this.#from("client", { fail: truncate(error.message) });
       if (error instanceof Fail) {
         return { fail: truncate((typeof error.message === "string" && error.message) || describeError(error)) };
       }
@@ -250,6 +256,11 @@ export class Attempt {
       // The stop signal can also have reached the handler's child processes or closed its connections.
       return this.#services.isStopping() && !signal.aborted ? { release: true } : { retry: truncate(description) };
     }
+  }
+
+  #from(source: ErrorSource, ack: WireAck): WireAck {
+    this.#errorSource = { ack, source };
+    return ack;
   }
 
   #ackOfCodecError({ message, cause, operation }: CodecError): WireAck {

@@ -1,7 +1,7 @@
 // The rules that steps and groups of children share. See docs/reference/state-machine.md#steps.
 import { inspect } from "node:util";
 import { CodecError } from "../codec.js";
-import { Fail, type JobAbortedError, Suspended, UnreadableState } from "../errors.js";
+import { ClientFail, Fail, type JobAbortedError, Suspended, UnreadableState } from "../errors.js";
 import type { LeaseRequests } from "./lease-requests.js";
 
 const MAX_NAME_CHARS = 128;
@@ -108,7 +108,7 @@ export class CallGuard {
 
   /** Fails the job permanently. */
   fail(message: string): never {
-    this.end(new Fail(message));
+    this.end(new ClientFail(message));
   }
 
   /** Ends the attempt without counting it. */

@@ -19,7 +19,7 @@ from typing import Any
 import pydantic
 
 from ._convention import Convention
-from ._errors import Fail, ResultError, UnreadablePayload
+from ._errors import ClientFail, ResultError, UnreadablePayload
 from ._models import Json, parse_if_json, read_bytes_field
 from ._names import Field, Properties
 from ._round_trip import find_change
@@ -123,7 +123,7 @@ def read_payload(job: Mapping[str, Any]) -> Any:
     try:
         return json.loads(payload) if isinstance(payload, str | bytes) and _is_json(content_type) else payload
     except (ValueError, RecursionError) as error:  # No other build can read it either.
-        raise Fail(f"The payload is not valid JSON: {error}") from None
+        raise ClientFail(f"The payload is not valid JSON: {error}") from None
 
 
 def read_result(job: Mapping[str, Any]) -> Any:

@@ -31,6 +31,14 @@ _OPAQUE_FIELDS = ("payload", "result", "parent_result", "saved_state", "labels")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 
 
+class ClientErrorText(str):
+    """An error that the client has written. It can quote a value, so it is always encoded."""
+
+
+class CodecErrorText(str):
+    """An error of the codec. It stays clear, because it explains why nothing can be decoded."""
+
+
 class Encoder:
     """Without a codec, it returns what it is given. The methods that need the codec raise ``CodecError``."""
 
@@ -50,17 +58,21 @@ class Encoder:
 
     async def encode_text(self, text: str, key: str, scope: str = "") -> str:
         """Empty text stays empty."""
-        return await self._encode(text.encode(), key, scope) or text
+        return await _encode(self._codec, text.encode(), key, scope) if self._codec is not None and text else text
 
     async def encode_job(self, job: Json, scope: str, inherited_key: str = "") -> Json:
-        """Returns a copy with the payloads of a job and its follow-ups encoded. It also takes a batch or a trigger."""
+        """Returns a copy with the payloads of a job and its follow-ups encoded.
+
+        An empty payload is encoded too, which keeps the job from workers without the codec. It also takes a batch or a
+        trigger. Those have no type, and get no payload if they have none.
+        """
         if self._codec is None:
             return job
         key, encoded = job.get("key") or inherited_key, dict(job)
-        data = base64.b64decode(job.get("payload_base64", "")) or job.get("payload", "").encode(errors="replace")
-        if payload := await self._encode(data, key, scope):
-            encoded.pop("payload_base64", None)
-            encoded["payload"] = payload
+        if job.keys() & ("type", "payload", "payload_base64"):
+            text = job.get("payload", "").encode(errors="replace")
+            data = base64.b64decode(encoded.pop("payload_base64", "")) or text
+            encoded["payload"] = await _encode(self._codec, data, key, scope)
         for name in job.keys() & ("on_success", "on_dead", "on_finish"):
             encoded[name] = await self.encode_job(job[name], scope, key)
         return encoded
@@ -69,21 +81,23 @@ class Encoder:
         return [each | {"job": await self.encode_job(each["job"], each["name"])} for each in schedules]
 
     async def encode_signal(self, request: Json, job_id: str, key: str) -> Json:
-        value = await self._encode(base64.b64decode(request["value_base64"]), key, f"{job_id}/{request['name']}")
-        return request | {"value_base64": base64.b64encode(value.encode()).decode()} if value else request
+        text = base64.b64decode(request["value_base64"]).decode()
+        value = await self.encode_text(text, key, f"{job_id}/{request['name']}")
+        return request | {"value_base64": base64.b64encode(value.encode()).decode()}
 
     async def encode_error(self, error: str, key: str) -> str:
         """Encodes an attempt's error, if the client should. Never raises."""
-        if not self._encodes_errors or not error or error.startswith("CODEC_FAILED: "):
+        is_secret = self._encodes_errors or isinstance(error, ClientErrorText)
+        if self._codec is None or not error or not is_secret or isinstance(error, CodecErrorText):
             return error
         headline = f"RUN_TIMEOUT: {_ENCODED_ERROR}" if error.startswith("RUN_TIMEOUT") else _ENCODED_ERROR
         if error.startswith("Traceback "):  # Its message is at the end, which may be cut off.
             error = f"{error.splitlines()[-1]}\n{error}"
         try:
-            parts = [await self._encode_any_bytes(error.encode()[part], key, "") for part in _ERROR_PARTS]
+            parts = [await _encode(self._codec, data, key, "") for at in _ERROR_PARTS if (data := error.encode()[at])]
         except CodecError as failure:
             return f"{headline} Its text was lost. {failure}"
-        return "\n".join(filter(None, [headline, *parts]))
+        return "\n".join([headline, *parts])
 
     async def salt_of_children(self, parent_id: str, key: str) -> bytes:
         """Returns the secret that keeps the hashes of a job's children from revealing their payloads."""
@@ -105,17 +119,6 @@ class Encoder:
                     raise
                 message["codec_error"] = str(error)
         return response
-
-    async def _encode(self, data: bytes, key: str, scope: str) -> str | None:
-        """A value that is encoded already, as in a copy of a job, stays as it is."""
-        return None if data.startswith(_PREFIX.encode()) else await self._encode_any_bytes(data, key, scope)
-
-    async def _encode_any_bytes(self, data: bytes, key: str, scope: str) -> str | None:
-        if (codec := self._codec) is None or not data:
-            return None
-        fingerprint = await _fingerprint(codec, f"{scope}\0".encode() + data, key) if scope else b""
-        fields = (key.encode(), fingerprint, await _call("encode", codec.encode, data, key))
-        return ":".join([_PREFIX + codec.name, *(base64.b64encode(each).decode() for each in fields)])
 
     async def _decode(self, value: str) -> bytes:
         try:
@@ -153,13 +156,21 @@ def _find_encoded(message: Any, fields: Sequence[str]) -> Iterator[tuple[Json, s
 
 def _set_bytes(message: Json, name: str, data: bytes) -> None:
     """Sets a bytes field as the HTTP API would have returned it."""
+    del message[name]
+    if not data:
+        return
     with contextlib.suppress(UnicodeDecodeError):
         if not _CONTROL_CHARACTER.search(text := data.decode()):
             is_inlined = name == "payload" and not message.get("content_type") and text.startswith(("{", "["))
             message[name] = parse_if_json(text) if is_inlined else text
             return
-    del message[name]
     message[f"{name}_base64"] = base64.b64encode(data).decode()
+
+
+async def _encode(codec: PayloadCodec, data: bytes, key: str, scope: str) -> str:
+    fingerprint = await _fingerprint(codec, f"{scope}\0".encode() + data, key) if scope else b""
+    fields = (key.encode(), fingerprint, await _call("encode", codec.encode, data, key))
+    return ":".join([_PREFIX + codec.name, *(base64.b64encode(each).decode() for each in fields)])
 
 
 async def _fingerprint(codec: PayloadCodec, data: bytes, key: str) -> bytes:

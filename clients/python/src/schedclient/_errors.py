@@ -131,6 +131,10 @@ class Fail(Exception):
     """Raise this in a handler to fail the job permanently, without retries."""
 
 
+class ClientFail(Fail):
+    """A permanent failure that the client has detected. Its message can quote a value."""
+
+
 class Snooze(Exception):
     """Raise this in a handler to run the job again later, without using an attempt.
 

@@ -108,6 +108,7 @@ public sealed class EncryptionTests : IAsyncLifetime
 
         Assert.Equal(etag, (await _cluster.Observer.Schedules.GetAsync(name, Stop)).Proto.Etag);
         var run = await other.CallAsync("triggerSchedule", new { name, id = "now" });
-        Assert.Equal(9, (await other.ResultAsync(run.Id)).Value);
+        var result = (await _cluster.Observer.WaitForPendingAsync(run.Id, null, Stop)).EnsureResult();
+        Assert.Matches("\"value\":9\\b", Encoding.UTF8.GetString(result.Span));
     }
 }

@@ -1,6 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Hosting;
+using Sched.Hosting;
 using Sched.Sdk;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Nodes;
@@ -90,6 +93,87 @@ public sealed class CodecTests(OneNode fixture)
     }
 
     [Theory]
+    [InlineData("codec-empty", "")]
+    [InlineData("codec-prefix", "sched-encoded:aes-gcm:::secret")]
+    public async Task An_empty_payload_and_one_that_looks_encoded_are_encoded_too(string id, string text)
+    {
+        using var client = ClientWith(Aes());
+        using var plain = ClientWith(null);
+        var payload = Encoding.UTF8.GetBytes(text);
+
+        await client.SubmitAsync(new() { Id = id, Type = "t", Queue = id, Payload = payload }, Stop);
+
+        var stored = (await plain.GetAsync(id, Stop)).Payload.ToArray();
+        Assert.True(EncodedValue.IsEncoded(stored));
+        Assert.NotEqual(payload, stored);
+        await EchoAsync(id, Aes(), () => client.WaitAsync(id, cancellationToken: Stop));
+        Assert.Equal(payload, (await client.GetAsync(id, Stop)).Result.ToArray());
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_job_that_could_not_be_decoded_is_not_encoded_twice()
+    {
+        const string Id = "codec-original";
+        using var client = ClientWith(Aes());
+        using var lacking = ClientWith(Aes(("new", New)));
+        await client.SubmitAsync(new() { Id = Id, Type = "t", Queue = Id, Payload = Secret }, Stop);
+
+        var copy = await lacking.SubmitAsync((await lacking.GetAsync(Id, Stop)).Request! with { Id = null }, Stop);
+
+        Assert.Equal(Secret, (await client.GetAsync(copy.Id, Stop)).Payload.ToArray());
+    }
+
+    [Fact]
+    public async Task An_error_of_a_handler_that_looks_like_the_codecs_is_encoded_too()
+    {
+        const string Id = "codec-error", Error = "CODEC_FAILED: secret";
+        using var client = ClientWith(Aes());
+        using var plain = ClientWith(null);
+        await client.SubmitAsync(new() { Id = Id, Type = "t", Queue = Id }, Stop);
+
+        await WorkAsync(
+            new() { Endpoints = Endpoints, Queues = [Id], Codec = Aes(), EncodeErrors = true },
+            static (_, _) => ValueTask.FromResult(JobResult.Fail(Error)),
+            () => client.WaitAsync(Id, cancellationToken: Stop));
+
+        Assert.Equal(Error, (await client.GetAsync(Id, Stop)).Error);
+        Assert.DoesNotContain("secret", (await plain.GetAsync(Id, Stop)).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("payload", "trsecret")]
+    [InlineData("message", """{"counts": {"secret": "x"}}""")]
+    [InlineData("signal", """{"counts": {}}""")]
+    public async Task The_clients_errors_do_not_store_a_value_in_the_clear(string unreadable, string payload)
+    {
+        var id = $"codec-unreadable-{unreadable}";
+        using var client = ClientWith(Aes());
+        using var plain = ClientWith(null);
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Configuration["Sched:Endpoints"] = Endpoints[0];
+        builder.AddSched(new JobCatalog().Add<Counter, Tally>(), static sched => sched.Codec = Aes());
+        using var host = builder.Build();
+        await client.SubmitAsync(
+            new() { Id = id, Type = "tally", Queue = "codec-tally", Payload = Encoding.UTF8.GetBytes(payload) }, Stop);
+        await client.SignalAsync(id, "tally", """{"counts": {"secret": "x"}}"""u8.ToArray(), Stop);
+
+        await host.StartAsync(Stop);
+        var shown = "";
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                var job = await plain.GetAsync(id, Stop);
+                shown = job.Error + job.WaitReason;
+                return Regex.IsMatch(shown, "not valid JSON|cannot read|is encoded");
+            },
+            "the error");
+        await host.StopAsync(Stop);
+        await client.CancelAsync(id, cancellationToken: Stop);
+
+        Assert.DoesNotContain("secret", shown, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("/v1/jobs", "{'type': 't', 'payload': 'sched-encoded:c:::AA=='}")]
     [InlineData("/v1/jobs", "{'type': 't', 'on_dead': {'type': 't', 'payload': 'sched-encoded:c:::AA=='}}")]
     public async Task Encoded_jobs_need_feature_level_3(string path, string body)
@@ -108,12 +192,15 @@ public sealed class CodecTests(OneNode fixture)
 
     private SchedClient ClientWith(IPayloadCodec? codec) => new(new() { Endpoints = Endpoints, Codec = codec });
 
-    private async Task EchoAsync(string queue, IPayloadCodec? codec, Func<Task> until)
+    private Task EchoAsync(string queue, IPayloadCodec? codec, Func<Task> until) => WorkAsync(
+        new() { Endpoints = Endpoints, Queues = [queue], Codec = codec, EncodeErrors = codec is not null },
+        static (job, _) => ValueTask.FromResult(JobResult.Success(job.Payload.Span)),
+        until);
+
+    private static async Task WorkAsync(JobWorkerOptions options, JobHandler handler, Func<Task> until)
     {
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(Stop);
-        var working = new JobWorker(
-            new() { Endpoints = Endpoints, Queues = [queue], Codec = codec },
-            static (job, _) => ValueTask.FromResult(JobResult.Success(job.Payload.Span))).RunAsync(stopping.Token);
+        var working = new JobWorker(options, handler).RunAsync(stopping.Token);
         try
         {
             await until();
@@ -123,5 +210,14 @@ public sealed class CodecTests(OneNode fixture)
             await stopping.CancelAsync();
             await working;
         }
+    }
+
+    [Job(Queue = "codec-tally")]
+    private sealed record Tally(Dictionary<string, int> Counts);
+
+    private sealed class Counter : IJob<Tally>
+    {
+        public Task RunAsync(Tally message, JobContext job, CancellationToken cancellationToken) =>
+            job.WaitForSignalAsync<Tally>("tally", cancellationToken: cancellationToken);
     }
 }

@@ -4,13 +4,11 @@ namespace Sched.Sdk.Internal;
 #pragma warning disable CA1032, CA1064 // Applications catch it as a SchedException.
 internal sealed class CodecException(bool wasDecoding, string problem, Exception? cause = null) : SchedException(
     cause is KeyDeletedException ? ErrorCode.FailedPrecondition : ErrorCode.Unavailable, "",
-    $"{Prefix}cannot {(wasDecoding ? "decode" : "encode")} a value. {problem}", null, cause)
+    $"CODEC_FAILED: cannot {(wasDecoding ? "decode" : "encode")} a value. {problem}", null, cause)
 #pragma warning restore CA1032, CA1064
 {
-    public const string Prefix = "CODEC_FAILED: ";
-
     /// <summary>The outcome of an attempt that needed the value.</summary>
-    public JobResult ToResult() => !IsTransient ? JobResult.Fail(Message)
+    public JobResult ToResult() => (!IsTransient ? JobResult.Fail(Message)
         : wasDecoding ? JobResult.Unsupported(Message)
-        : JobResult.Retry(Message);
+        : JobResult.Retry(Message)).From(ErrorSource.Codec);
 }

@@ -29,10 +29,15 @@ internal sealed class PayloadEncoder(IPayloadCodec? codec)
 
     public bool HasCodec => _codec is not null;
 
-    /// <summary>An empty value stays empty, and an encoded value, as in a copy of a job, stays as it is.</summary>
-    public async ValueTask<ByteString> EncodeAsync(
+    /// <summary>An empty value stays empty.</summary>
+    public ValueTask<ByteString> EncodeAsync(
         ByteString value, string key, string scope, CancellationToken cancellationToken) =>
-        _codec is null || value.IsEmpty || EncodedValue.IsEncoded(value.Span)
+        value.IsEmpty ? new(value) : EncodePayloadAsync(value, key, scope, cancellationToken);
+
+    /// <summary>Also encodes an empty payload, which keeps its job from workers without the codec.</summary>
+    public async ValueTask<ByteString> EncodePayloadAsync(
+        ByteString value, string key, string scope, CancellationToken cancellationToken) =>
+        _codec is null || UndecodedValues.Has(value)
             ? value
             : ByteString.CopyFromUtf8(await FormatAsync(_codec, value.Memory, key, scope, cancellationToken));
 
@@ -43,7 +48,7 @@ internal sealed class PayloadEncoder(IPayloadCodec? codec)
         var key = job?.Key.OrNull() ?? inheritedKey;
         return _codec is null || job is null ? job : new V1.JobSpec(job)
         {
-            Payload = await EncodeAsync(job.Payload, key, scope, cancellationToken),
+            Payload = await EncodePayloadAsync(job.Payload, key, scope, cancellationToken),
             OnSuccess = await EncodeAsync(job.OnSuccess, key, scope, cancellationToken),
             OnDead = await EncodeAsync(job.OnDead, key, scope, cancellationToken),
         };
@@ -91,7 +96,7 @@ internal sealed class PayloadEncoder(IPayloadCodec? codec)
     /// <summary>Encodes an attempt's error. Never throws.</summary>
     public async ValueTask<string> EncodeErrorAsync(string error, string key)
     {
-        if (_codec is null || error.Length == 0 || error.StartsWith(CodecException.Prefix, StringComparison.Ordinal))
+        if (_codec is null || error.Length == 0)
         {
             return error;
         }

@@ -67,7 +67,7 @@ internal readonly struct ResponseDecoder(PayloadEncoder encoder, bool mustDecode
         }
         catch (CodecException) when (!mustDecode)
         {
-            return value;
+            return UndecodedValues.Add(value);
         }
     }
 

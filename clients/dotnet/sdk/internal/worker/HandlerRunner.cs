@@ -113,7 +113,8 @@ internal sealed partial class HandlerRunner(
             result = job.Context.End?.Result ?? (isStop ? ResultOfStop(job.Context) : ResultOfError(cause));
             if (hasCaughtInterruption && result.Kind == JobResultKind.UnsupportedType)
             {
-                result = JobResult.Unsupported($"{result.Error} The handler went on after this interruption.");
+                result = result.WithError(
+                    $"{result.Error} The handler went on after this interruption.", result.ErrorSource);
             }
         }
 
@@ -133,7 +134,7 @@ internal sealed partial class HandlerRunner(
         // Flush the output first, because the cluster rejects output after the ack.
         await job.Context.WhenOutputIsKeptAsync();
         await (hasCaughtInterruption ? job.Context.ReportCaughtInterruptionAsync() : Task.CompletedTask);
-        home.Post(new FinishedRun(job, options.EncodeErrors ? await EncodeErrorAsync(job.Context, result) : result));
+        home.Post(new FinishedRun(job, options.Codec is null ? result : await EncodeErrorAsync(job.Context, result)));
         Telemetry.EndRun(activity, job.Context, result, job.RunTime);
 
         // Log only after the result has been posted, so that a logger that throws cannot prevent the ack.
@@ -149,8 +150,10 @@ internal sealed partial class HandlerRunner(
         return options.Codec is null ? result : await job.Context.EncodeOutputAsync(result);
     }
 
-    private static async Task<JobResult> EncodeErrorAsync(JobContext job, JobResult result) =>
-        result.WithError(await job.Encoder.EncodeErrorAsync(result.Error, job.Key));
+    private async ValueTask<JobResult> EncodeErrorAsync(JobContext job, JobResult result) =>
+        result.ErrorSource == ErrorSource.Client || (result.ErrorSource == ErrorSource.Handler && options.EncodeErrors)
+            ? result.WithError(await job.Encoder.EncodeErrorAsync(result.Error, job.Key), result.ErrorSource)
+            : result;
 
     private void LogEnd(JobContext job, Exception? thrown, bool hasCaughtInterruption)
     {

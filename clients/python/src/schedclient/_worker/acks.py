@@ -1,6 +1,7 @@
 """Fits a handler's outcome into an ack: within the size limit, and encoded by the client's codec."""
 
 from .._contract import MAX_RESULT_BYTES
+from .._encoder import CodecErrorText
 from .._models import Json
 from .._payload_codec import CodecError, KeyDeletedError
 from .lease import Lease
@@ -31,5 +32,5 @@ async def encode_ack(lease: Lease, ack: Json) -> Json:
 def ack_of_codec_error(lease: Lease, error: CodecError) -> Json:
     log.error("Job %s: %s", lease.id, error)
     if isinstance(error.__cause__, KeyDeletedError):
-        return {"fail": str(error)}
-    return {"unreadable_payload" if error.operation == "decode" else "retry": str(error)}
+        return {"fail": CodecErrorText(error)}
+    return {"unreadable_payload" if error.operation == "decode" else "retry": CodecErrorText(error)}

@@ -12,7 +12,8 @@ from typing import Any
 from .. import _tracing
 from .._codec import UNSTORED_RESULT, escape_surrogates, read_payload, to_json
 from .._core import Handler
-from .._errors import ChildFailed, Fail, RateLimited, Snooze, UnreadablePayload
+from .._encoder import ClientErrorText
+from .._errors import ChildFailed, ClientFail, Fail, RateLimited, ResultError, Snooze, UnreadablePayload
 from .._handles import AWAITED_PATHS
 from .._models import Json
 from .._payload_codec import CodecError
@@ -190,7 +191,9 @@ class Execution:
                 return ack_of_codec_error(self._lease, error)
             if isinstance(error, UnreadablePayload):
                 log.error("Job %s waits for another build. %s", self._lease.id, error)
-                return {"unreadable_payload": _shorten(str(error))}
+                return {"unreadable_payload": ClientErrorText(_shorten(str(error)))}
+            if isinstance(error, ClientFail):
+                return {"fail": ClientErrorText(_shorten(str(error)))}
             if isinstance(error, Fail):
                 return {"fail": _shorten(str(error) or "Fail")}
         except Exception as invalid:
@@ -208,7 +211,7 @@ class Execution:
             log.warning("Job %s runs again, because another job has cancelled one of its tasks.", context.id)
             return {"release": True}
         log.error("Job %s has failed.", context.id, exc_info=(type(error), error, frames))
-        return {"retry": text}
+        return {"retry": ClientErrorText(text) if isinstance(error, ResultError) else text}
 
 
 def _find_child_failure(error: BaseException | None, depth: int = 0) -> ChildFailed | None:

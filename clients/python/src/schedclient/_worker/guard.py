@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NoReturn
 
-from .._errors import Fail, JobCancelledError, Suspended, UnreadableState
+from .._errors import ClientFail, Fail, JobCancelledError, Suspended, UnreadableState
 from .._payload_codec import CodecError
 from .lease import Lease
 
@@ -37,7 +37,7 @@ class CallGuard:
 
     def fail(self, message: str) -> NoReturn:
         """Fails the job permanently."""
-        self.end(Fail(message))
+        self.end(ClientFail(message))
 
     def wait_for_another_build(self, message: str) -> NoReturn:
         """Ends the attempt without counting it."""
@@ -120,5 +120,7 @@ class CallGuard:
         """Ends the attempt, and returns the exception that replaces the handler's outcome, if any."""
         self._is_closed = True
         if has_returned and self._ending is None and (name := self._running) is not None:
-            return Fail(f"The handler returned before '{name}' had finished. Await each step and group of children.")
+            return ClientFail(
+                f"The handler returned before '{name}' had finished. Await each step and group of children."
+            )
         return self._ending
