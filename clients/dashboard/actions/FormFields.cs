@@ -33,6 +33,9 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     // The parts of an edited value. They keep their submitted texts, even those that the user has not touched.
     private readonly HashSet<string> _joined = [];
 
+    // The fields in which outer whitespace counts.
+    private readonly HashSet<string> _verbatim = [];
+
     /// <summary>False if the form has not been submitted yet.</summary>
     public bool IsSent => _sent.ContainsKey(Button);
 
@@ -40,7 +43,8 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
 
     /// <summary>The fields as query parameters, for reopening the form.</summary>
     public IEnumerable<(string Name, string Value)> Sent =>
-        _sent.Where(static each => each.Key != "namespace").Select(static each => (each.Key, each.Value));
+        _sent.Where(static each => each.Key is not ("namespace" or "operation_id"))
+            .Select(static each => (each.Key, each.Value));
 
     /// <summary>The hidden fields that tell the user's edits from other changes. Render them in the form.</summary>
     public IEnumerable<(string Name, string Value)> Originals =>
@@ -57,7 +61,7 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     /// <summary>Whether a field's submitted text differs from the text that the form was opened with.</summary>
     public bool IsEdited(string name) =>
         _sent.TryGetValue(OriginalPrefix + name, out var original) && _sent.TryGetValue(name, out var typed)
-        && Hash(typed) != original;
+        && Hash(typed) != original && Hash(Trim(name, typed)) != original;
 
     public void Reject(string name, string whatToDo) => _wrong.TryAdd(name, whatToDo);
 
@@ -75,7 +79,7 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
         string whatToDo = "")
     {
         var text = textOf(present);
-        (_texts[name], _originals[name]) = (text, Hash(text));
+        (_texts[name], _originals[name]) = (text, Hash(Trim(name, text)));
         var original = _joined.Contains(name) ? _originals[name] : GetOriginal(name);
         if (FindTyped(name) is not { } typed || Hash(typed) == original || Hash(typed) == _originals[name])
         {
@@ -106,13 +110,13 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
     /// <summary>Reads text of several lines as it was typed. It keeps the current text's kind of line ends.</summary>
     public string Lines(string name, string present)
     {
-        Text(name, present);
+        _verbatim.Add(name);
+        var typed = Text(name, present);
         if (!IsChanged(name))
         {
             return present;
         }
 
-        var typed = _texts[name] = _sent.GetValueOrDefault(name, "");
         var crlfCount = present.AsSpan().Count("\r\n");
         return crlfCount > 0 && crlfCount == present.AsSpan().Count('\n')
             ? typed.Replace("\n", "\r\n", StringComparison.Ordinal)
@@ -181,12 +185,14 @@ public sealed class FormFields(IEnumerable<KeyValuePair<string, StringValues>> s
 
     // A browser changes line ends. A hash keeps the preview's URL short, because that has all fields.
     private static string Hash(string text) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n").Trim())), 0, 8);
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n"))), 0, 8);
+
+    private string Trim(string name, string text) => _verbatim.Contains(name) ? text : text.Trim();
 
     private string GetOriginal(string name) => _sent.GetValueOrDefault(OriginalPrefix + name, _originals[name]);
 
     // Returns null for a field that the form did not have. Without hidden originals, a missing field counts as empty.
-    private string? FindTyped(string name) => _sent.GetValueOrDefault(name)?.Trim()
+    private string? FindTyped(string name) => (_sent.TryGetValue(name, out var text) ? Trim(name, text) : null)
         ?? (IsSent && !_sent.Keys.Any(static key => key.StartsWith(OriginalPrefix, StringComparison.Ordinal))
             ? ""
             : null);

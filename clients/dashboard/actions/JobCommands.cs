@@ -44,6 +44,16 @@ internal static class JobCommands
     public static async Task<string> OfOneAsync(PageContext view, IFormCollection form)
     {
         var id = view.Request.Name;
+
+        // A dead job would be dismissed for good, or run again. The page offers these actions only for other jobs.
+        if (form["do"].ToString() is "now" or "cancel" or "end"
+            && (await view.Client.GetAsync(id)).State is var state and (JobState.Dead or JobState.Unknown))
+        {
+            throw new SchedException(
+                ErrorCode.FailedPrecondition, "",
+                $"The job is {$"{state}".ToLowerInvariant()} now. Nothing was changed.");
+        }
+
         switch (form["do"])
         {
             case "requeue":
@@ -119,7 +129,7 @@ internal static class JobCommands
     // A dialog can stay open for hours. Some growth is accepted, or a queue that is filling could never be emptied.
     private static async Task CheckCountAsync(PageContext view, JobFilter filter, long confirmed)
     {
-        var tally = await JobTally.ReadAsync(view, filter, BulkAction.CountCallsMax);
+        var tally = await JobTally.ReadUpToAsync(view, filter, 2 * confirmed);
         if (tally.Total > 2 * confirmed)
         {
             throw new SchedException(
@@ -142,9 +152,9 @@ internal static class JobCommands
             skipped = failed.Length - ids.Length;
         }
 
-        if (action == "cancel")
+        if (action is "cancel" or "now")
         {
-            // A cancel by ID would also dismiss a dead job, for good.
+            // By ID, a cancel would also dismiss a dead job for good, and a reschedule would run it again.
             var found = await Task.WhenAll(ids.Select(id => FindAsync(client, id)));
             ids = [.. found.OfType<JobInfo>().Where(static job => BulkAction.Cancel.States.Contains(job.State))
                 .Select(static job => job.Id)];
@@ -154,7 +164,8 @@ internal static class JobCommands
         {
             "requeue" => ErrorsOf(await client.RequeueManyAsync(ids, allowDuplicateRun: form["double"] == "yes")),
             "now" => ErrorsOf(await client.RescheduleManyAsync(ids, TimeSpan.Zero)),
-            "move" => ErrorsOf(await client.MoveManyAsync(ids, await TargetOfAsync(view, form))),
+            "move" => ErrorsOf(
+                await client.MoveManyAsync(ids, await TargetOfAsync(view, form), force: form["force"] == "yes")),
             "delete" => ErrorsOf(await client.DeleteManyAsync(ids)),
             "cancel" => (await client.CancelManyAsync(ids)).Select(static result => result.Error),
             _ => throw new SchedException(ErrorCode.InvalidArgument, "", $"'{action}' is not an action on jobs."),

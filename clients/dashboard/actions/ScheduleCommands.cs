@@ -12,7 +12,15 @@ internal static class ScheduleCommands
     public static async Task<string> OfListAsync(PageContext view, IFormCollection form)
     {
         var (did, changes) = (form["do"].ToString(), new List<string>());
-        var names = did == "undo" ? [""] : form["name"].OfType<string>().ToArray();
+        if (did == "undo")
+        {
+            var results = await view.Client.Schedules.UndoAsync(form["change"].ToString().Split(','));
+            return FlashMessage.WithErrors(
+                FlashMessage.At(view.With(), did, ""),
+                [.. results.Select(static result => result.Error).OfType<SchedException>()], results.Count);
+        }
+
+        var names = form["name"].OfType<string>().ToArray();
         var (done, errors) = (new List<string>(), new List<SchedException>());
         foreach (var name in names)
         {
@@ -21,7 +29,7 @@ internal static class ScheduleCommands
                 changes.Add(await DoAsync(view, form, name));
                 done.Add(name);
             }
-            catch (SchedException error) when (!error.IsTransient)
+            catch (SchedException error) when (!error.IsTransient || done.Count > 0)
             {
                 errors.Add(error);
             }
@@ -77,6 +85,12 @@ internal static class ScheduleCommands
     {
         var (present, deletion) = await PresentAsync(view);
         var form = new ScheduleForm(present, new FormFields(sent), view.Clock.Today);
+        if (form.IsInputTooLong)
+        {
+            // The form cannot be reopened with this payload in its URL.
+            throw new SchedException(ErrorCode.InvalidArgument, ErrorReasons.InvalidField, form.Fields.WrongIn("input"));
+        }
+
         if (deletion is not null && sent["do"] == "restore" && form.Fields.AreValid)
         {
             await UndoAsync(view, deletion.Id);
@@ -112,7 +126,7 @@ internal static class ScheduleCommands
     /// </summary>
     private static async Task<string> DoAsync(PageContext view, IFormCollection form, string name)
     {
-        var schedules = view.Client.Schedules;
+        var (schedules, operationId) = (view.Client.Schedules, form["operation_id"].FirstOrDefault());
         switch (form["do"])
         {
             case "pause":
@@ -128,13 +142,13 @@ internal static class ScheduleCommands
                 return (await schedules.RevertAsync(name, form["change"].ToString())).Change;
             case "backfill":
                 var backfill = await schedules.BackfillAsync(
-                    name, TimeOf(view, form, "from"), TimeOf(view, form, "to"),
+                    name, TimeOf(view, form, "from"), TimeOf(view, form, "to"), operationId,
                     maxConcurrency: InputParser.Number(form["together"].ToString()) ?? 1);
                 return backfill;
             case "trigger":
                 var run = TriggerForm.ReadOverride(form) is { } payload
-                    ? await schedules.TriggerWithPayloadAsync(name, payload)
-                    : await schedules.TriggerAsync(name);
+                    ? await schedules.TriggerWithPayloadAsync(name, payload, operationId)
+                    : await schedules.TriggerAsync(name, operationId);
                 return run.Id;
         }
 

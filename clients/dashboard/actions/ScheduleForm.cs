@@ -79,6 +79,9 @@ public sealed class ScheduleForm
         && !EncodedValue.IsEncoded(Present.Job.Payload.Span)
         && !TextOf(Present.Job.Payload).AsSpan().ContainsAny('\uFFFD', '\0');
 
+    /// <summary>Whether the payload that the user has entered exceeds <see cref="InputCharsMax"/>.</summary>
+    public bool IsInputTooLong { get; private set; }
+
     internal static NonBusinessDayPolicy PolicyOf(ScheduleTimes times) =>
         times.NonBusinessDay ?? NonBusinessDayPolicy.Skip;
 
@@ -119,9 +122,19 @@ public sealed class ScheduleForm
                 "Someone else has set a payload that this form cannot edit. Save again to keep it, and drop yours.");
         }
 
-        return CanShowInput && Fields.Lines("input", TextOf(present)) is var text && Fields.IsChanged("input")
+        var payload = CanShowInput && Fields.Lines("input", TextOf(present)) is var text && Fields.IsChanged("input")
             ? Encoding.UTF8.GetBytes(text)
             : present;
+        IsInputTooLong = CanShowInput && payload.Length > InputCharsMax;
+        if (IsInputTooLong)
+        {
+            Fields.Reject(
+                "input",
+                $"The payload has {NumberText.Count(payload.Length, "byte")}, and this form allows {InputCharsMax}. "
+                + "Set a longer one with schedctl schedule put.");
+        }
+
+        return payload;
     }
 
     // The form shows only the attempts. The other retry settings stay.

@@ -149,6 +149,7 @@ async function scan(part) {
     part.replaceWith(next);
     part = next;
   }
+  if (!one("a[data-more]")) one("[data-searching]")?.replaceChildren("The search has finished.");
 }
 addEventListener("click", click => click.target.closest("[data-stop]")?.closest("[data-scan]").removeAttribute("aria-busy"));
 
@@ -206,7 +207,7 @@ unread?.addEventListener("click", () => log.scrollTop = 0);
 // once the user is idle.
 let leftAt = -Infinity;
 addEventListener("beforeunload", () => leftAt = performance.now());
-const hasInput = () => all("form[method=post] :is(input:not([type=checkbox], [type=radio]), textarea, select)").some(isEdited);
+const hasInput = () => all("form:is([method=post], :has([formmethod=post])) :is(input:not([type=checkbox], [type=radio]), textarea, select)").some(isEdited);
 const isBusy = () => performance.now() - leftAt < timeoutMs || isTyping() || hasInput()
   || one("[data-rows] input:checked, dialog[open]") || !getSelection().isCollapsed;
 const liveIds = page => all("[data-live]", page).map(part => part.id).join();
@@ -286,7 +287,8 @@ addEventListener("click", click => {
 let isPosting = false;
 addEventListener("submit", async submit => {
   const form = submit.target;
-  if (submit.defaultPrevented || form.getAttribute("method") !== "post" || !form.closest("main, dialog")) return;
+  const method = submit.submitter?.getAttribute("formmethod") ?? form.getAttribute("method");
+  if (submit.defaultPrevented || method !== "post" || !form.closest("main, dialog")) return;
   submit.preventDefault();
   if (isPosting) return;
   isPosting = true;
@@ -300,9 +302,11 @@ addEventListener("submit", async submit => {
   note.scrollIntoView({ block: "nearest" });
 });
 
-// Shows the result of a post, or returns why it was rejected.
+// Shows the result of a post, or returns why it was rejected. A browser may send it again if the connection breaks.
 async function post(form, button) {
-  const answer = await fetch(form.getAttribute("action"), { method: "post", body: new URLSearchParams(new FormData(form, button)) });
+  const body = new URLSearchParams(new FormData(form, button));
+  body.set("operation_id", crypto.getRandomValues(new Uint32Array(4)).join("-"));
+  const answer = await fetch(form.getAttribute("action"), { method: "post", body, signal: AbortSignal.timeout(10 * timeoutMs) });
   const page = new DOMParser().parseFromString(await answer.text(), "text/html");
   if (answer.redirected && one("#head", page)) return location.assign(answer.url);
   if (answer.redirected) return "Your login has expired. Log in again in another tab, and then retry here.";

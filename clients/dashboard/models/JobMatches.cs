@@ -11,7 +11,7 @@ public sealed record JobMatches(string Title, string Word, JobList List, string 
 {
     public const int ShownMax = 20;
 
-    /// <summary>Runs all searches, or continues the one that the URL names. A job is listed only once.</summary>
+    /// <summary>Runs all searches, or continues the one that the URL names.</summary>
     public static async Task<JobMatches[]> FindAsync(PageContext view, string text)
     {
         ArgumentNullException.ThrowIfNull(view);

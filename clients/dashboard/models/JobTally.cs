@@ -20,12 +20,20 @@ public sealed record JobTally(JobCounts Counts, bool IsComplete)
     /// <param name="filter">Which jobs to count.</param>
     /// <param name="callsMax">The maximum number of requests. The server limits the work of each.</param>
     /// <param name="withErrors">Whether to group the errors too.</param>
-    public static async Task<JobTally> ReadAsync(
-        PageContext view, JobFilter filter, int callsMax = 1, bool withErrors = false)
+    public static Task<JobTally> ReadAsync(
+        PageContext view, JobFilter filter, int callsMax = 1, bool withErrors = false) =>
+        ReadAsync(view, filter, withErrors, (calls, _) => calls >= callsMax);
+
+    /// <summary>Counts all jobs that match a filter, but stops once there are more than a limit.</summary>
+    public static Task<JobTally> ReadUpToAsync(PageContext view, JobFilter filter, long limit) =>
+        ReadAsync(view, filter, withErrors: false, (_, total) => total > limit);
+
+    private static async Task<JobTally> ReadAsync(
+        PageContext view, JobFilter filter, bool withErrors, Func<int, long, bool> isEnough)
     {
         ArgumentNullException.ThrowIfNull(view);
         using var stop = new CancellationTokenSource();
-        var limit = new CallLimit(callsMax, stop);
+        var limit = new CountLimit(isEnough, stop);
         try
         {
             var counts = withErrors
@@ -54,7 +62,8 @@ public sealed record JobTally(JobCounts Counts, bool IsComplete)
         return tabs;
     }
 
-    private sealed class CallLimit(int callsMax, CancellationTokenSource stop) : IProgress<JobCounts>
+    private sealed class CountLimit(Func<int, long, bool> isEnough, CancellationTokenSource stop)
+        : IProgress<JobCounts>
     {
         private int _calls;
 
@@ -62,7 +71,7 @@ public sealed record JobTally(JobCounts Counts, bool IsComplete)
 
         public void Report(JobCounts value)
         {
-            if (++_calls >= callsMax)
+            if (isEnough(++_calls, value.Total))
             {
                 SoFar = value;
                 stop.Cancel();

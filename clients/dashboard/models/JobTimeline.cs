@@ -134,7 +134,7 @@ public sealed class JobTimeline
 
     private IEnumerable<JobEvent> Beginning()
     {
-        if (_job.FirstDueAt is { } due && due <= _now)
+        if (_job.FirstDueAt is { } due && due <= (_job.FinishedAt ?? _now))
         {
             yield return new JobEvent(due, new JobBadge("wait", "", "Due"));
         }

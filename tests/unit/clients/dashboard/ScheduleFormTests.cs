@@ -59,6 +59,7 @@ public sealed class ScheduleFormTests
     [Theory]
     [InlineData("a,b\r\n1,2\r\n", "a,b\r\n1,3\r\n")]
     [InlineData("a,b\n1,2\n", "a,b\n1,3\n")]
+    [InlineData("a,b\n1,3", "a,b\n1,3\n")]
     public void An_edited_payload_keeps_its_line_ends(string before, string after)
     {
         var schedule = WithPayload(before);

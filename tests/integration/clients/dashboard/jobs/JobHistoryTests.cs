@@ -43,6 +43,16 @@ public sealed class JobHistoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_job_that_was_cancelled_before_its_time_never_became_due()
+    {
+        await _node.Client.SubmitAsync(Job with { Due = _node.Node.Now.AddSeconds(5) }, Stop);
+        await _node.Client.CancelAsync("j", cancellationToken: Stop);
+        _node.Node.MoveTo(_node.Node.Now.AddMinutes(1));
+
+        Assert.DoesNotMatch(@"\d Due (\d.* )?Submitted", await ReadAsync("/jobs/j"));
+    }
+
+    [Fact]
     public async Task A_triggered_run_says_so()
     {
         await _node.Client.Schedules.PutAsync(
@@ -97,7 +107,8 @@ public sealed class JobHistoryTests : IAsyncLifetime
 
         await _node.Client.RequeueAsync("j", cancellationToken: Stop);
         await _node.RunAsync("q");
-        Assert.Contains("ocr 1 child 1 succeeded", await ReadAsync("/jobs/j"), StringComparison.Ordinal);
+        Assert.Contains(
+            "when this job succeeded ocr 1 child 1 succeeded", await ReadAsync("/jobs/j"), StringComparison.Ordinal);
     }
 
     private static V1.AckLeaseRequest AckOf(string ack, string lease) => ack switch

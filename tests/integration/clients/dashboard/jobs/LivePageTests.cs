@@ -80,6 +80,23 @@ public sealed class LivePageTests(DashboardNode node, Browser browser)
     }
 
     [Fact]
+    public async Task The_schedule_editor_rejects_a_payload_that_is_too_long_and_keeps_it()
+    {
+        var job = new JobRequest { Type = "t", Payload = "\nold"u8.ToArray() };
+        await node.Client.Schedules.PutAsync(new() { Name = "long", Times = new() { Manual = true }, Job = job }, Stop);
+        await using var window = await browser.OpenAsync(new Uri(node.Address, "/edit/long"));
+        var (payload, text) = (window.Page.Locator("#in-input"), new string('x', 20_000));
+        await window.Page.Locator("details:has(#in-input)").EvaluateAsync("details => details.open = true");
+        await Expect(payload).ToHaveValueAsync("\nold");
+
+        await payload.FillAsync(text);
+        await window.Page.Locator("button[value=save]").ClickAsync();
+
+        await Expect(window.Page.Locator("#rejection")).ToContainTextAsync("20,000 bytes");
+        await Expect(payload).ToHaveValueAsync(text);
+    }
+
+    [Fact]
     public async Task Typed_input_and_the_login_survive_a_restart_and_an_expired_login_loses_no_input()
     {
         using var cluster = new ScheddCluster(1) { ServesHttp = true };
