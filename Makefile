@@ -19,7 +19,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .DEFAULT_GOAL := help
 .PHONY: help programs build verify bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray test-guarantees soak soak-check check check-format check-benchmarks sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-clients bench-outbox test-python test-node test-proxy test-codec node-client packages docs docs-reference format public-api \
+  bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-clients bench-features bench-outbox test-python test-node test-proxy test-codec node-client packages docs docs-reference format public-api \
   record-release sdk restore bench-schedules publish-node
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
@@ -99,9 +99,11 @@ test-all: test test-node test-long test-python test-stored-data ## Run all tests
 # several processes.
 test-python test-node: export SCHEDCTL ?= $(abspath $(or $(SCHED_PROGRAMS),$(OUTPUT)/Cli/release))/schedctl
 test-python: export SCHEDD ?= $(abspath $(PROGRAMS))/schedd
+test-python: BENCH_PYTHON := $(abspath $(filter-out %/compare.py %/driver.py,$(wildcard bench/clients/*.py)))
 test-python: build
-	@cd clients/python && python3 -m ruff check --config pyproject.toml . ../../docs/samples/fastapi && \
-	  python3 -m ruff format --check --config pyproject.toml src tests ../../docs/samples/fastapi && \
+	@cd clients/python && python3 -m ruff check --config pyproject.toml . $(BENCH_PYTHON) ../../docs/samples/fastapi && \
+	  python3 -m ruff format --check --config pyproject.toml src tests $(BENCH_PYTHON) ../../docs/samples/fastapi && \
+	  MYPYPATH=src python3 -m mypy --follow-imports=silent $(BENCH_PYTHON) && \
 	  python3 -m mypy && python3 -m pytest --quiet --numprocesses 3
 
 # Open the recorded data of every release. FROM=releases instead builds each release, and upgrades three of its nodes.
@@ -120,6 +122,7 @@ endif
 
 # Check and test the Node.js client. The long tier needs the client that this builds.
 test-node: build node-client
+	@cd bench/clients && ../../clients/node/node_modules/.bin/biome ci --error-on-warnings .
 	@cd clients/node && npm run --silent lint && \
 	  SCHEDD=$(abspath $(PROGRAMS))/schedd npm test --silent
 
@@ -263,10 +266,15 @@ bench-smoke: build node-client $(BULLMQ)
 	  >artifacts/peers.log 2>&1 || { cat artifacts/peers.log; exit 1; }
 	@$(BENCH_CLIENTS) --schedd $(PROGRAMS)/schedd --systems sched-node,bullmq,sched-python,celery \
 	  --warm-up-secs 0.5 --secs 0.5
+	@python3 bench/clients/features.py --schedd $(PROGRAMS)/schedd --rounds 1 --warm-up-secs 0.1 --secs 0.1
 
 # Compare the Node.js client with BullMQ, and the Python client with Celery; five minutes. ARGS=--help lists options.
 bench-clients: publish node-client $(BULLMQ)
 	@$(BENCH_CLIENTS) $(ARGS)
+
+# Compare each feature, through each client, with BullMQ, Celery and DBOS; 25 minutes. ARGS=--help lists options.
+bench-features: build node-client $(BULLMQ) $(MEASURED)
+	@python3 bench/clients/features.py --schedd "$(or $(SCHED_PROGRAMS),$(DIR))/schedd" $(ARGS)
 
 # Measure the rate and latency of the outbox in Python and Node.js; three minutes.
 bench-outbox: node-client $(MEASURED)

@@ -100,12 +100,12 @@ class Processes(contextlib.ExitStack):
         return process
 
     def cpu_seconds(self) -> float:
-        """The user and kernel time of the groups' processes, and of their children that have exited."""
+        """The user and kernel time of the groups' processes, and of their children, also those that have exited."""
         ticks = 0
         for stat in Path("/proc").glob("[0-9]*/stat"):
             with contextlib.suppress(OSError):  # The process has exited.
                 fields = stat.read_text().rpartition(")")[2].split()
-                ticks += sum(map(int, fields[11:15])) if int(fields[2]) in self._groups else 0
+                ticks += sum(map(int, fields[11:15])) if self._groups & {int(fields[1]), int(fields[2])} else 0
         return ticks / os.sysconf("SC_CLK_TCK")
 
 

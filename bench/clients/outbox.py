@@ -10,7 +10,6 @@ Usage: outbox.py DIRECTORY, which contains schedd and schedctl. A driver takes t
 import contextlib
 import json
 import os
-import shutil
 import socket
 import statistics
 import subprocess
@@ -21,6 +20,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import psycopg
+from compare import Processes
+from postgresql import start_postgresql
 
 HERE = Path(__file__).resolve().parent
 DRIVERS = {"Python": [sys.executable, HERE / "outbox_driver.py"], "Node.js": ["node", HERE / "outbox_driver.mjs"]}
@@ -51,32 +52,12 @@ def running(*command: object) -> Iterator[None]:
             process.terminate()
 
 
-@contextlib.contextmanager
-def postgres() -> Iterator[str]:
-    """Yields the URL of a new server with default settings."""
-    programs = Path(shutil.which("initdb") or max(Path("/usr/lib/postgresql").glob("*/bin/initdb"))).parent
-    user, port = "postgres" if os.geteuid() == 0 else None, free_port()  # PostgreSQL does not run as root.
-    with tempfile.TemporaryDirectory() as data:
-
-        def run(program: str, *arguments: str) -> None:
-            command = [programs / program, "-D", data, *arguments]
-            subprocess.run(command, user=user, cwd=data, check=True, stdout=subprocess.DEVNULL)
-
-        if user:
-            shutil.chown(data, user)
-        run("initdb", "--auth", "trust", "--username", "postgres")
-        run("pg_ctl", "start", "--log", "log", "--options", f"-p {port} -h 127.0.0.1 -k ''")
-        try:
-            yield f"postgresql://postgres@127.0.0.1:{port}/postgres"
-        finally:
-            run("pg_ctl", "stop")
-
-
 def main(programs: Path) -> None:
     api, relay = f"127.0.0.1:{free_port()}", (programs / "schedctl", "outbox", "relay")
     with (
-        postgres() as url,
-        psycopg.connect(url, autocommit=True) as database,
+        tempfile.TemporaryDirectory() as directory,
+        Processes() as servers,
+        psycopg.connect(url := start_postgresql(servers, Path(directory)), autocommit=True) as database,
         tempfile.TemporaryDirectory() as data,
         running(programs / "schedd", "--dev", "--api", api, "--data-dir", data),
     ):
@@ -85,7 +66,7 @@ def main(programs: Path) -> None:
         subprocess.run([programs / "schedctl", "outbox", "install"], check=True, stdout=subprocess.DEVNULL)
         database.execute("CREATE TABLE orders (items INT)")
         with running(*relay):
-            results = [json.loads(subprocess.check_output([*command, url])) for command in DRIVERS.values()]
+            results = [json.loads(subprocess.check_output([*map(str, command), url])) for command in DRIVERS.values()]
 
         database.execute(FILL, [BACKLOG])
         start = time.monotonic()

@@ -33,8 +33,8 @@ async def transact(connection: AsyncConnection, queue: str | None) -> float:
 
 
 async def drain(connection: AsyncConnection) -> None:
-    while await (await connection.execute("SELECT FROM sched_outbox LIMIT 1")).fetchall():
-        await asyncio.sleep(0.02)
+    while await (await connection.execute("SELECT pg_sleep(0.02) FROM sched_outbox LIMIT 1")).fetchall():
+        pass
 
 
 async def write_until(connection: AsyncConnection, end: float) -> int:

@@ -3,6 +3,12 @@ using System.Text.Json;
 using Sched.ClusterBench.Peers;
 using Sched.Drivers;
 
+if (args is ["features", _, var endpoints])
+{
+    await FeatureLoad.ServeAsync(endpoints.Split(','));
+    return 0;
+}
+
 // Started by 'cluster-bench compare'. DriverProtocol.cs describes the arguments, requests and responses.
 if (args is not [var system, var address])
 {
