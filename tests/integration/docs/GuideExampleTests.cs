@@ -9,10 +9,11 @@ public sealed class GuideExampleTests(OneNode node) : IClassFixture<OneNode>
 {
     private const string Guides = "docs/develop";
 
-    // BatchPageTests runs the examples of the batch guide, with workers.
+    // BatchPageTests runs the examples of the batch guide, with workers. The Python and Node.js clients' own tests run
+    // those of the outbox guide, with a database.
     private static IEnumerable<MarkdownPage> Pages =>
         from path in Directory.GetFiles(Path.Combine(Checkout.Root, Guides)).Order(StringComparer.Ordinal)
-        where Path.GetFileName(path) != "batches.md"
+        where Path.GetFileName(path) is not ("batches.md" or "outbox.md")
         select new MarkdownPage($"{Guides}/{Path.GetFileName(path)}");
 
     [Fact]
@@ -63,11 +64,12 @@ public sealed class GuideExampleTests(OneNode node) : IClassFixture<OneNode>
     {
         Assert.SkipWhen(InstalledPrograms.Find(program) is null, $"There is no '{program}' on the PATH.");
         var examples = Pages.SelectMany(examplesOf, static (page, code) => (page.Path, code)).ToArray();
-        var failures = new List<string>();
+        var (failures, key) = (new List<string>(), Convert.ToBase64String(new byte[32]));
         foreach (var (page, code) in examples)
         {
             await File.WriteAllTextAsync(Path.Combine(node.Dir, file), code, TestContext.Current.CancellationToken);
-            using var running = new RunningProgram(program, [file], node.Endpoint, directory: node.Dir);
+            using var running = new RunningProgram(
+                program, [file], node.Endpoint, node.Dir, ("JOB_KEY_2027", key), ("JOB_FINGERPRINT_KEY", key));
             if (await running.EndAsync() is { ExitCode: not 0 } end)
             {
                 failures.Add($"{page}:\n{code}{end.Text}");
