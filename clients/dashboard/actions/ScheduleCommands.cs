@@ -88,7 +88,8 @@ internal static class ScheduleCommands
         if (form.IsInputTooLong)
         {
             // The form cannot be reopened with this payload in its URL.
-            throw new SchedException(ErrorCode.InvalidArgument, ErrorReasons.InvalidField, form.Fields.WrongIn("input"));
+            throw new SchedException(
+                ErrorCode.InvalidArgument, ErrorReasons.InvalidField, form.Fields.WrongIn("input"));
         }
 
         if (deletion is not null && sent["do"] == "restore" && form.Fields.AreValid)
