@@ -55,6 +55,7 @@ internal static class NodeWebHost
         builder.Services.AddSingleton<AlertEndpoint>();
         builder.Services.AddSingleton<ClusterEndpoint>();
         builder.Services.AddSingleton<AccessEndpoint>();
+        builder.Services.AddSingleton<MulticallEndpoint>();
         AddGrpcHealthAndReflection(builder.Services);
         builder.Services.AddSingleton<TokenLookup>();
         builder.Services.AddSingleton(new AuthFailureTracker(
@@ -190,6 +191,7 @@ internal static class NodeWebHost
         routes.MapGrpcService<AlertEndpoint>();
         routes.MapGrpcService<ClusterEndpoint>();
         routes.MapGrpcService<AccessEndpoint>();
+        routes.MapGrpcService<MulticallEndpoint>();
         routes.MapGrpcService<PeerEndpoint>();
         routes.MapGrpcService<HealthEndpoint>();
         routes.MapGrpcService<ReflectionV1ServiceImpl>();

@@ -29,6 +29,27 @@ public sealed class JobReader : IDisposable
 
     internal SpikeCache? SpikeCache { private get; init; }
 
+    /// <summary>
+    /// Reads only what is in memory or in the page cache. If that is not enough, it returns false and leaves a disk
+    /// read running: call <see cref="FinishPendingReads"/> before anything else.
+    /// </summary>
+    public bool TryReadWithoutWaiting<T>(Func<JobReader, T> read, out T result)
+    {
+        _recordReader.MayWait = false;
+        try
+        {
+            result = read(this);
+            return !_recordReader.HasPendingReads;
+        }
+        finally
+        {
+            _recordReader.MayWait = true;
+        }
+    }
+
+    /// <summary>Waits for the disk read that <see cref="TryReadWithoutWaiting"/> has started, if any.</summary>
+    public void FinishPendingReads() => _recordReader.FinishPendingReads();
+
     public void ReadJobs(ReadOnlySpan<long> seqs, Span<JobRecord> found) => _blockReader.ReadJobs(seqs, found);
 
     /// <summary>

@@ -25,6 +25,12 @@ internal sealed class RecordBatchReader(Session session, Faster faster, FaultLat
     /// <summary>How many batches needed bytes that were not in memory or in the page cache.</summary>
     public long DiskWaitCount { get; private set; }
 
+    /// <summary>If false, a read that needs the disk sets <see cref="HasPendingReads"/> instead of waiting.</summary>
+    public bool MayWait { get; set; } = true;
+
+    /// <summary>While this is true, every read finds nothing, so its result must be discarded.</summary>
+    public bool HasPendingReads { get; private set; }
+
     /// <summary>Creates the exception for a record whose key or value is corrupt on disk.</summary>
     public static CorruptRecordException CorruptRecordError(RecordKey key) =>
         new($"Record {key.High:x16}:{key.Low:x16} is corrupt.");
@@ -45,6 +51,16 @@ internal sealed class RecordBatchReader(Session session, Faster faster, FaultLat
         }
     }
 
+    public void FinishPendingReads()
+    {
+        if (HasPendingReads)
+        {
+            DiskWaitCount++;
+            session.CompletePending(wait: true);
+            HasPendingReads = false;
+        }
+    }
+
     private void ReadBatch<TKey, TRecord>(
         ReadOnlySpan<TKey> keys,
         Span<TRecord> found,
@@ -52,6 +68,12 @@ internal sealed class RecordBatchReader(Session session, Faster faster, FaultLat
         RecordLayoutReader<TRecord> read)
         where TRecord : struct
     {
+        found.Clear();
+        if (HasPendingReads)
+        {
+            return;
+        }
+
         for (var i = 0; i < keys.Length; i++)
         {
             GetOrAddBuffer(i).Clear();
@@ -65,6 +87,11 @@ internal sealed class RecordBatchReader(Session session, Faster faster, FaultLat
         {
             begin = faster.Log.BeginAddress;
             ReadMissingValues(keys, toRecordKey);
+            if (HasPendingReads)
+            {
+                return;
+            }
+
             faultLatch.ThrowIfTripped();
         }
         while (begin != faster.Log.BeginAddress);
@@ -74,7 +101,6 @@ internal sealed class RecordBatchReader(Session session, Faster faster, FaultLat
             // Fail if the lookup encountered a corrupt key, even if it found a record: the corrupt key may belong to a
             // newer version of that record.
             var key = toRecordKey(keys[i]);
-            found[i] = default;
             if (_keyComparer.HasHitCorruptKey(key, corruptKeysSeen)
                 || (_valueBuffers[i].IsFound && !read(key, _valueBuffers[i].Value, out found[i])))
             {
@@ -91,10 +117,10 @@ internal sealed class RecordBatchReader(Session session, Faster faster, FaultLat
             isPending |= !_valueBuffers[i].IsFound && StartRead(toRecordKey(keys[i]), _valueBuffers[i]);
         }
 
-        if (isPending && !session.CompletePending(wait: false))
+        HasPendingReads = isPending && !session.CompletePending(wait: false);
+        if (MayWait)
         {
-            DiskWaitCount++;
-            session.CompletePending(wait: true);
+            FinishPendingReads();
         }
     }
 

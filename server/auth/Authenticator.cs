@@ -25,7 +25,11 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
             : await AuthenticateAsync(context.GetHttpContext());
         var caller = CreateCaller(
             principal, CallerHeaders.FormatDisplayName(context, principal), CallerHeaders.GetRequestNumber(context));
-        caller = caller with { ForwardedNetworkKey = CallerHeaders.GetForwardedNetworkKey(context) };
+        caller = caller with
+        {
+            ForwardedNetworkKey = CallerHeaders.GetForwardedNetworkKey(context),
+            MulticallBarrier = context.GetHttpContext().Features.Get<MulticallBarrier>(),
+        };
         context.GetHttpContext().Features.Set(caller);
         return caller;
     }

@@ -45,6 +45,7 @@ internal sealed class InProcessInvoker : ServiceBinderBase
         AlertService.BindService(this, services.GetRequiredService<AlertEndpoint>());
         ClusterService.BindService(this, services.GetRequiredService<ClusterEndpoint>());
         AccessService.BindService(this, services.GetRequiredService<AccessEndpoint>());
+        MulticallService.BindService(this, services.GetRequiredService<MulticallEndpoint>());
     }
 
     public override void AddMethod<TRequest, TResponse>(
@@ -75,14 +76,16 @@ internal sealed class InProcessInvoker : ServiceBinderBase
             handler!((TRequest)request, new MessageStream<TResponse>(write), context));
     }
 
-    /// <summary>Invokes an RPC on behalf of a non-gRPC client.</summary>
+    /// <summary>Invokes an RPC on behalf of a non-gRPC client, or for a multicall.</summary>
     /// <param name="method">The method path: <c>/package.Service/Method</c>.</param>
     /// <param name="request">The request message.</param>
     /// <param name="http">The client's HTTP request, which identifies the caller.</param>
+    /// <param name="headers">The call's gRPC headers. Default: those of the HTTP request.</param>
     /// <exception cref="RpcException">The call is rejected.</exception>
-    public Task<IMessage> InvokeUnaryAsync(string method, IMessage request, HttpContext http) =>
+    public Task<IMessage> InvokeUnaryAsync(
+        string method, IMessage request, HttpContext http, Metadata? headers = null) =>
         _untypedUnaryHandlers[method](
-            request, new InProcessCallContext(method, http, CallerHeaders.CreateGrpcHeaders(http)));
+            request, new InProcessCallContext(method, http, headers ?? CallerHeaders.CreateGrpcHeaders(http)));
 
     /// <summary>Like <see cref="InvokeUnaryAsync"/>, for a server-streaming RPC.</summary>
     public Task InvokeStreamingAsync(string method, IMessage request, HttpContext http, Func<IMessage, Task> write) =>

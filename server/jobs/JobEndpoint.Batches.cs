@@ -53,7 +53,7 @@ internal sealed partial class JobEndpoint
         node.Scheduler.RunAsync(async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
             var batch = await GetAuthorizedBatchAsync(ns, request.Name, Caller.FromContext(context));
             var close = new CloseBatch(ns, request.Name)
             {
@@ -75,7 +75,7 @@ internal sealed partial class JobEndpoint
             }
 
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var caller = Caller.FromContext(context);
             var batch = await GetAuthorizedBatchAsync(ns, request.Name, caller, isRead: true);
@@ -120,7 +120,7 @@ internal sealed partial class JobEndpoint
         node.Scheduler.RunAsync(async () =>
         {
             var ns = RequestDefaults.NamespaceOrDefault(requestedNamespace);
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
             var batch = await GetAuthorizedBatchAsync(ns, name, Caller.FromContext(context));
             ThrowIf(Caller.FromContext(context).CheckCommandRole(batch.HasCommandFollowUp, ns));
             var change = command(ns) with { Restrictions = new() { MaxAuthorizedSeq = batch.Number } };

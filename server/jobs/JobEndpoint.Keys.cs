@@ -63,7 +63,7 @@ internal sealed partial class JobEndpoint
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("unique_key", request.UniqueKey));
-            var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var index = await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var job = await _jobLookup.FindJobByUniqueKeyAsync(
                 ns, request.UniqueKey, request.IncludeFinished, epoch, context)
@@ -87,7 +87,7 @@ internal sealed partial class JobEndpoint
             Owner = caller.GetUniqueKeyOwner(ns),
             Restrictions = caller.GetRestrictions(ns),
         });
-        await caller.Seat.WaitWithoutSeatAsync(node.Runtime.ReadBarrierAsync(context.CancellationToken));
+        await node.ReadBarrierAsync(caller, context.CancellationToken);
         var (records, idsBySeq) = (ChangedRecords.ForNamespace(node, ns), new Dictionary<long, string>());
         var checks = await ChangedRecords.ReadEachAsync(
             cancels, some => records.ReadKeyHoldersAsync(Array.ConvertAll(some, static cancel => cancel.Key)),

@@ -17,7 +17,7 @@ internal sealed partial class JobEndpoint
         ThrowIf(ResumeRequests.ValidateSignal(request));
         return node.Scheduler.RunAsync(async () =>
         {
-            await caller.Seat.WaitWithoutSeatAsync(node.Runtime.ReadBarrierAsync(context.CancellationToken));
+            await node.ReadBarrierAsync(caller, context.CancellationToken);
             if (node.FeatureLevel < FeatureLevels.Version1Rc3)
             {
                 throw new FeatureNotEnabledException(FeatureLevels.Version1Rc3, node.FeatureLevel);

@@ -51,7 +51,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     {
         var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
         ThrowIf(FieldValidator.ValidateId("id", request.Id));
-        var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        var index = await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
         var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
         var job = await _jobLookup.FindJobAsync(ns, request.Id, epoch, context)
             ?? throw ApiErrors.FromResultCode(ResultCode.JobNotFound, request.Id)!.ToException();
@@ -66,7 +66,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
                 RequestDefaults.NamespaceOrDefault(request.Namespace),
                 RequestDefaults.ParsePageToken(request.PageToken));
             ThrowIf(FieldValidator.ValidateId("id", request.Id));
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             return await _jobLookup.ListAttemptsAsync(
                 ns, request.Id, new FencingToken(cursor.PrimaryPosition), epoch, Caller.FromContext(context))

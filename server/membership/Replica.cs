@@ -110,6 +110,18 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     public long LastJobSeq => Host.Read(static engine => engine.Runs.LastSeq);
 
     /// <summary>
+    /// Waits, without the request's seat, until this node has applied every write that was acknowledged before the
+    /// request arrived. Call this on the scheduler. See <see cref="LeaderRuntime.ReadBarrierAsync"/>.
+    /// </summary>
+    public Task<long> ReadBarrierAsync(Caller caller, CancellationToken token)
+    {
+        var barrier = caller.MulticallBarrier is { } shared
+            ? shared.Started ??= Runtime.ReadBarrierAsync(token)
+            : Runtime.ReadBarrierAsync(token);
+        return barrier.IsCompleted ? barrier : caller.Seat.WaitWithoutSeatAsync(barrier);
+    }
+
+    /// <summary>
     /// Proposes a request's command in its namespace's turn. The request holds no seat until the command is applied.
     /// Call this on the scheduler. See <see cref="LeaderRuntime.ProposeAsync"/> for the exceptions.
     /// </summary>

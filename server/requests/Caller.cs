@@ -28,6 +28,9 @@ internal sealed record Caller(Principal Principal, string DisplayName)
     /// <summary>True for an administrator, unless the cluster requires no tokens and everyone is one.</summary>
     public bool HasAdministratorSeats { get; init; }
 
+    /// <summary>Null unless the call is one of a multicall.</summary>
+    public MulticallBarrier? MulticallBarrier { get; init; }
+
     /// <summary>The request's seat, from its admission on.</summary>
     public Seat Seat { get; set; } = Seat.None;
 

@@ -64,6 +64,18 @@ internal static class CallerHeaders
         return headers;
     }
 
+    /// <summary>Builds the gRPC headers of one of a multicall's calls: the client's name and the call's number.</summary>
+    public static Metadata CreateGrpcHeaders(ServerCallContext multicall, long number)
+    {
+        Metadata headers = multicall.RequestHeaders.Get(ClientNameHeader) is { } name ? [name] : [];
+        if (number > 0)
+        {
+            headers.Add(RequestNumberHeader, number.ToString(CultureInfo.InvariantCulture));
+        }
+
+        return headers;
+    }
+
     /// <summary>The client-assigned request number; 0 for none.</summary>
     public static long GetRequestNumber(ServerCallContext context) =>
         ParseNumberHeader(context, RequestNumberHeader) ?? 0;

@@ -8,8 +8,8 @@ internal readonly record struct RelativeTimes(long EpochUnixMs, long NowMs)
     public string FormatTimeUntil(long ms) =>
         ms - NowMs < 1_000 ? "now" : $"in {FormatDuration(ms - NowMs)}, at {FormatTimestamp(ms)}";
 
-    public string FormatTimestamp(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(EpochUnixMs + ms).ToString(
-        "yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    public string FormatTimestamp(long ms) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(EpochUnixMs + ms).ToString("s", CultureInfo.InvariantCulture) + "Z";
 
     public string FormatElapsed(long ms) => FormatDuration(NowMs - ms);
 

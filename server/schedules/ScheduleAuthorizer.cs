@@ -60,7 +60,7 @@ internal sealed class ScheduleAuthorizer(Replica node)
             return null;
         }
 
-        await node.Runtime.ReadBarrierAsync(token);
+        await node.ReadBarrierAsync(caller, token);
         if (node.Host.Read(engine => engine.Schedules.IsSetDeclaredInCode(ns, set)))
         {
             return null;

@@ -41,7 +41,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         {
             var ns = RequestDefaults.NamespaceOrDefault(request.Namespace);
             ThrowIf(FieldValidator.ValidateName("name", request.Name));
-            var index = await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var index = await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
             var epoch = await node.GetEpochUnixMsAsync(context.CancellationToken);
             var caller = Caller.FromContext(context);
             var (view, revision, queue) = await _authorizer.GetAuthorizedAsync(caller, ns, request.Name);
@@ -160,7 +160,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         rejections?.CopyTo(errors, 0);
         if (caller.IsLimitedToOwnJobs || request.Schedules.Any(DependsOnStoredSchedule))
         {
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(caller, context.CancellationToken);
         }
 
         var calendarOf = CreateCalendarLookup(ns);
@@ -376,7 +376,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         var validIndexes = new List<int>();
         var canRun =
             change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared;
-        await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+        await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
         for (var i = 0; i < results.Length; i++)
         {
             if ((FieldValidator.ValidateName($"names[{i}]", request.Names[i])

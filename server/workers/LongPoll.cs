@@ -194,7 +194,7 @@ internal sealed class LongPoll(Replica node, int maxJobs) : IWorkerSink
     {
         try
         {
-            if (_deliveredBlocks.Sum(static block => block.Runs.Length) < maxJobs)
+            if (!_transitSignal.Task.IsCompleted && _deliveredBlocks.Sum(static block => block.Runs.Length) < maxJobs)
             {
                 await node.Runtime.ReadBarrierAsync(CancellationToken.None);
             }

@@ -20,7 +20,7 @@ internal sealed partial class WorkerEndpoint
         RequestDefaults.ValidateSubmitSize(request.CalculateSize());
         return node.Scheduler.RunAsync(async () =>
         {
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(caller, context.CancellationToken);
             ThrowIf(node.AuthorizeSession(lease.Session, caller.Principal));
             if (node.Host.Read(static engine => engine.FeatureLevel) is < FeatureLevels.Version1 and var level)
             {
@@ -38,7 +38,7 @@ internal sealed partial class WorkerEndpoint
         ThrowIf(ChildRequests.Validate(request));
         return node.Scheduler.RunAsync(async () =>
         {
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(caller, context.CancellationToken);
             ThrowIf(node.AuthorizeSession(lease.Session, caller.Principal));
             return await new FamilyReader(node).ListOutcomesAsync(lease, request.Name, request.FirstIndex);
         });

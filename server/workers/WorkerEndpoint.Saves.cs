@@ -16,7 +16,7 @@ internal sealed partial class WorkerEndpoint
         {
             if (request.Wait is not null)
             {
-                await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+                await node.ReadBarrierAsync(caller, context.CancellationToken);
             }
 
             ApiErrors.ThrowIf(node.AuthorizeSession(lease.Session, caller.Principal));
@@ -41,7 +41,7 @@ internal sealed partial class WorkerEndpoint
         var lease = LeaseHandle.Parse(request.Lease);
         return node.Scheduler.RunAsync(async () =>
         {
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
             ApiErrors.ThrowIf(node.AuthorizeSession(lease.Session, Caller.FromContext(context).Principal));
             return await new WaitReader(node).ListAwaitedAsync(lease)
                 ?? throw ResumeErrors.LeaseLost(lease.Token).ToException();

@@ -22,7 +22,7 @@ internal sealed partial class WorkerEndpoint
         {
             if (request.Wait is not null || !HasStepRecords)
             {
-                await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+                await node.ReadBarrierAsync(caller, context.CancellationToken);
             }
 
             ApiErrors.ThrowIf(node.AuthorizeSession(lease.Session, caller.Principal));
@@ -51,7 +51,7 @@ internal sealed partial class WorkerEndpoint
             FieldValidator.ValidateRange("first_index", request.FirstIndex, FieldRanges.ListStepsRequest.FirstIndex));
         return node.Scheduler.RunAsync(async () =>
         {
-            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            await node.ReadBarrierAsync(Caller.FromContext(context), context.CancellationToken);
             ApiErrors.ThrowIf(node.AuthorizeSession(lease.Session, Caller.FromContext(context).Principal));
             var page = await ReadWithLeaseAsync(lease, reader => reader.ListAsync(request.FirstIndex));
             page.ShortOfSpace = _stepGate.IsDiskShort(GetNamespace(lease));

@@ -217,6 +217,11 @@ public static class FieldRanges
         public static DurationRange Duration => new(1_000, 31_622_400_000);
     }
 
+    public static class MulticallRequest
+    {
+        public static NumberRange CallsLength => new(1, 256);
+    }
+
     public static class PollJobsRequest
     {
         public static NumberRange Max => new(1, 100);

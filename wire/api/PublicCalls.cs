@@ -11,7 +11,7 @@ public static class PublicCalls
         .. new[]
         {
             JobService.Descriptor, ScheduleService.Descriptor, QueueService.Descriptor, WorkerService.Descriptor,
-            AlertService.Descriptor, ClusterService.Descriptor, AccessService.Descriptor,
+            AlertService.Descriptor, ClusterService.Descriptor, AccessService.Descriptor, MulticallService.Descriptor,
         }.SelectMany(static service => service.Methods),
     ];
 }

@@ -12,6 +12,7 @@ public sealed class RpcOptions
 
     private RpcOptions(MethodDescriptor method)
     {
+        Method = method;
         var options = method.GetOptions() ?? new MethodOptions();
         Access = options.GetExtension(AccessExtensions.Access)
             ?? throw new InvalidOperationException($"{method.FullName} does not declare its required role.");
@@ -22,6 +23,9 @@ public sealed class RpcOptions
         IsReadOnly = options.IdempotencyLevel == IdempotencyLevel.NoSideEffects;
         IsIdempotent = options.IdempotencyLevel != IdempotencyLevel.IdempotencyUnknown;
     }
+
+    /// <summary>The RPC.</summary>
+    public MethodDescriptor Method { get; }
 
     /// <summary>The role that the RPC requires.</summary>
     public Access Access { get; }
@@ -54,4 +58,8 @@ public sealed class RpcOptions
         CancelByUniqueKeysRequest many => many.Cancellations.All(static each => each.Version != 0),
         _ => IsIdempotent,
     };
+
+    /// <summary>Whether a request can be one of the calls of a multicall: it is no stream and no long poll.</summary>
+    public bool MayShareRequest(object request) => Method is { IsClientStreaming: false, IsServerStreaming: false }
+        && request is not (PollJobsRequest or GetJobRequest { Wait: not null } or GetBatchRequest { Wait: not null });
 }

@@ -72,14 +72,19 @@ public static class DurationFormat
 
         // Seconds include their fraction (2.3s). Durations under a second use milliseconds.
         var isShort = span < TimeSpan.FromSeconds(1);
-        (decimal Count, string Unit)[] parts =
+        var seconds = isShort || span.Seconds + span.Milliseconds == 0 ? ""
+            : span.Milliseconds == 0 ? Part(span.Seconds, "s")
+            : $"{(span.Seconds + (span.Milliseconds / 1_000m)).ToString("0.###", CultureInfo.InvariantCulture)}s";
+        string[] parts =
         [
-            (span.Days, "d"), (span.Hours, "h"), (span.Minutes, "m"),
-            (isShort ? 0 : span.Seconds + (span.Milliseconds / 1_000m), "s"), (isShort ? span.Milliseconds : 0, "ms"),
+            Part(span.Days, "d"), Part(span.Hours, "h"), Part(span.Minutes, "m"), seconds,
+            Part(isShort ? span.Milliseconds : 0, "ms"),
         ];
-        var first = Array.FindIndex(parts, static part => part.Count > 0);
-        return first < 0 ? "0s" : string.Concat(parts.Skip(first).Take(units).Where(static part => part.Count > 0)
-            .Select(static part => part.Count.ToString("0.###", CultureInfo.InvariantCulture) + part.Unit));
+        var first = Array.FindIndex(parts, static part => part.Length > 0);
+        return first < 0 ? "0s" : string.Join("", parts, first, Math.Min(units, parts.Length - first));
+
+        static string Part(int count, string unit) =>
+            count == 0 ? "" : count.ToString(CultureInfo.InvariantCulture) + unit;
     }
 
     private static string Take(string text, ref int at, Func<char, bool> isPart)

@@ -7,16 +7,42 @@ internal sealed partial class SessionTracker
 {
     private readonly Dictionary<uint, ResendQueue> _resendsByNamespace = [];
 
-    private SessionConnection ResumeSession(LiveSession session, string caller, WorkerHello hello, IWorkerSink sink)
+    /// <summary>
+    /// Resumes the session of a poll that holds all its leases, without confirming the leadership: nothing is resent,
+    /// and a deposed leader cannot commit a new grant. Returns null for any other request.
+    /// </summary>
+    public SessionConnection? TryResumeWithoutResend(string caller, WorkerHello hello, IWorkerSink sink)
     {
+        if (!hello.IsPolling || !HasRecentQuorumContact() || FindSessionToResume(hello) is not { } session)
+        {
+            return null;
+        }
+
+        var (current, held) = (ReadLeases(session), hello.HeldTokens.ToHashSet());
+        return current.Leases.TrueForAll(lease => held.Contains(lease.Token.Value))
+            ? ResumeSession(session, current, caller, hello, sink)
+            : null;
+    }
+
+    private LiveSession? FindSessionToResume(WorkerHello hello) =>
+        SessionIds.TryParse(hello.ResumeSessionId, out var id)
+        && _sessions.GetValueOrDefault(FindSessionNumber(id)) is { IsExpiring: false } known
+            ? known
+            : null;
+
+    // The leases and the applied log index were read atomically. Leases granted later have a greater index and are sent
+    // through the normal path, so none is missed or sent twice.
+    private SessionConnection ResumeSession(
+        LiveSession session, (long Index, List<LeaseView> Leases) current, string caller, WorkerHello hello,
+        IWorkerSink sink)
+    {
+        hello.AuthorizeResume?.Invoke();
         Invariant.Holds(!session.IsExpiring);
         var replaced = session.Connection?.SendQueue;
         DetachConnection(session);
         replaced?.CloseWithReason(DisconnectReason.ConnectionReplaced);
 
-        // Read the leases and the applied log index atomically. Leases granted later have a greater index and are sent
-        // through the normal path, so none is missed or sent twice.
-        var (index, all) = ReadLeases(session);
+        var (index, all) = current;
         var leases = all.FindAll(lease => !session.IsReturning(lease.Token));
         var held = leases.Select(static lease => lease.Token.Value).ToHashSet();
 

@@ -207,11 +207,9 @@ internal sealed partial class SessionTracker : ILeaderComponent, IDisposable
     public async Task<SessionConnection?> TryOpenOrResumeAsync(
         string caller, WorkerHello hello, SessionId newId, IWorkerSink sink)
     {
-        if (SessionIds.TryParse(hello.ResumeSessionId, out var id)
-            && _sessions.GetValueOrDefault(FindSessionNumber(id)) is { IsExpiring: false } known)
+        if (FindSessionToResume(hello) is { } known)
         {
-            hello.AuthorizeResume?.Invoke();
-            return ResumeSession(known, caller, hello, sink);
+            return ResumeSession(known, ReadLeases(known), caller, hello, sink);
         }
 
         if ((_pendingOpensById.GetValueOrDefault(newId).Done

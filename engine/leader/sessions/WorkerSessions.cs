@@ -28,6 +28,11 @@ public sealed class WorkerSessions
         while (connection is null)
         {
             await _whenServing();
+            if (_sessionTracker.TryResumeWithoutResend(caller, hello, sink) is { } resumed)
+            {
+                return resumed;
+            }
+
             if (hello.ResumeSessionId.Length > 0)
             {
                 // Confirm leadership before resuming the session, because a newer leader may have accepted acks that

@@ -54,6 +54,12 @@ internal static class GrpcErrors
         SetErrorTrailers(context.Response.Headers, error);
     }
 
+    /// <summary>Takes the message of an <see cref="InvalidProtocolBufferException"/>.</summary>
+    public static ApiError MapParseError(string message) =>
+        message.Contains("levels of nesting", StringComparison.Ordinal)
+            ? ApiErrors.NestingTooDeep()
+            : ApiErrors.MalformedRequest();
+
     private static void SetErrorTrailers(IHeaderDictionary trailers, RpcException error)
     {
         trailers[StatusHeader] = ((int)error.StatusCode).ToString(CultureInfo.InvariantCulture);
@@ -70,10 +76,8 @@ internal static class GrpcErrors
         StatusCode.ResourceExhausted => ApiErrors.MessageTooLarge(),
         StatusCode.Unimplemented => ApiErrors.NotSupported(
             message.Contains(EncodingHeader, StringComparison.Ordinal) ? EncodingHeader : method),
-        StatusCode.Unknown when message.Contains("levels of nesting", StringComparison.Ordinal) =>
-            ApiErrors.NestingTooDeep(),
         StatusCode.Unknown when message.Contains(nameof(InvalidProtocolBufferException), StringComparison.Ordinal) =>
-            ApiErrors.MalformedRequest(),
+            MapParseError(message),
         StatusCode.Unknown => ApiErrors.Internal("The request failed with an internal error. See the node's log."),
         _ => null,
     };

@@ -31,6 +31,9 @@ internal static class RequestMemoryEstimate
     // The protobuf parser's nesting limit. Recursing deeper here could overflow the stack.
     private const int MaxParserDepth = 100;
 
+    // A call with a few fields.
+    private const int MaxUnparsedBytes = 8 * BytesPerObject;
+
     private const int MaxVarintBytes = 10;
 
     private static readonly Dictionary<MessageDescriptor, Shape> ShapesByMessageType = [];
@@ -71,8 +74,29 @@ internal static class RequestMemoryEstimate
             : request.Length * MaxBytesPerByte;
     }
 
+    /// <summary>
+    /// Like <see cref="EstimateBytes"/>, but does not parse JSON whose worst case is small beside the request itself.
+    /// </summary>
+    public static long EstimateBytesQuickly(string method, in ReadOnlySequence<byte> request, bool isJson) =>
+        isJson && CountMaxJsonValues(request) * BytesPerObject is var worst
+        && worst <= Math.Max(request.Length, MaxUnparsedBytes)
+            ? worst
+            : EstimateBytes(method, request, isJson);
+
     /// <summary>The size of an empty message of a request, or of a map's entry.</summary>
     public static int GetEmptyBytes(MessageDescriptor type) => ShapesByMessageType[type].EmptyBytes;
+
+    // Every value but the first follows one of these characters.
+    private static long CountMaxJsonValues(in ReadOnlySequence<byte> json)
+    {
+        var count = 1L;
+        foreach (var segment in json)
+        {
+            count += segment.Span.CountAny(",[{"u8);
+        }
+
+        return count;
+    }
 
     private static MessageDescriptor GetJsonBodyType(MethodDescriptor method) =>
         HttpRoute.AllRoutes.FirstOrDefault(route => route.RpcMethod == method)

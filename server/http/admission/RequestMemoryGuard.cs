@@ -73,6 +73,20 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             principal is null ? _unauthenticatedQuota : _authenticatedQuota,
             CallerHeaders.GetQuotaKey(context, principal), GetOpenRequestBytes(context) + bytes);
 
+    /// <summary>Charges what a handler parses from its request. As elsewhere, a small amount is free.</summary>
+    /// <exception cref="RpcException">It exceeds the quota.</exception>
+    public ValueTask ReserveParsedAsync(HttpContext context, MemoryReservation held, long bytes) =>
+        bytes <= MaxSmallRequestBytes ? default : ReserveAuthenticatedAsync(context, held, bytes);
+
+    /// <summary>Charges results that a handler has yet to write. Returns an error if they exceed the quota.</summary>
+    public ApiError? ReserveForUnread(HttpContext context, MemoryReservation held, long bytes)
+    {
+        var client = CallerHeaders.GetQuotaKey(context);
+        return held.TryReserve(_authenticatedQuota, client, bytes)
+            ? null
+            : ApiErrors.MemoryQuotaExceeded(client, _authenticatedQuota.MaxPerClient);
+    }
+
     public async Task GuardRequestAsync(HttpContext context, RequestDelegate next)
     {
         var (listener, kind) = RequestClass.FromContext(context);
@@ -232,7 +246,7 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         var request = isJson ? buffer : MessageReader.GetFirstMessage(buffer);
         var parsedBytes = request.Length * RequestMemoryEstimate.MaxBytesPerByte <= MaxSmallRequestBytes
             ? 0
-            : RequestMemoryEstimate.EstimateBytes(GetRpcPath(context), request, isJson);
+            : RequestMemoryEstimate.EstimateBytesQuickly(GetRpcPath(context), request, isJson);
         return (buffer.Length <= MaxSmallRequestBytes ? 0 : buffer.Length)
             + (parsedBytes <= MaxSmallRequestBytes ? 0 : parsedBytes);
     }

@@ -26,6 +26,15 @@ internal sealed class RequestRecorder(ConnectionRotator rotator)
             ? RunAndRecordMetricsAsync(context, next)
             : next(context);
 
+    /// <summary>Records one of a multicall's calls, which started at a <see cref="Stopwatch"/> timestamp.</summary>
+    public void RecordCall(HttpContext context, string rpcPath, StatusCode code, long startedAt)
+    {
+        rotator.RecordRequestResult(context, code);
+        RequestMetrics.RecordCall(
+            MethodNamesByPath.GetValueOrDefault(rpcPath, RequestMetrics.UnknownMethodLabel), code,
+            Stopwatch.GetElapsedTime(startedAt));
+    }
+
     private async Task RunAndRecordMetricsAsync(HttpContext context, RequestDelegate next)
     {
         var startedAt = Stopwatch.GetTimestamp();

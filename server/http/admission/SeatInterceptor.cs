@@ -40,6 +40,12 @@ internal sealed class SeatInterceptor(Replica node) : Interceptor
     public async Task DelayRejectionAsync(HttpContext context, RequestDelegate next)
     {
         await next(context);
+        await DelayIfThrottledAsync(context);
+    }
+
+    /// <summary>Like <see cref="DelayRejectionAsync"/>, for a call that has ended.</summary>
+    public async Task DelayIfThrottledAsync(HttpContext context)
+    {
         if (context.Features.Get<Caller>() is { Seat.IsThrottled: true })
         {
             await Task.Delay(ApiErrors.ThrottleDelay, node.WaitTimeProvider, context.RequestAborted)

@@ -47,10 +47,11 @@ internal sealed class EventStreamWriter(HttpContext context, TimeProvider time) 
     private static byte[] EncodeEvent(ReadOnlySpan<byte> prefix, IMessage message)
     {
         // An event's data must be one line. In JSON, a line break can only be whitespace, such as in a result.
-        var json = JsonWriter.Write(message).ToArray().AsSpan();
+        byte[] encoded = [.. prefix, .. JsonWriter.Write(message).Span, .. "\n\n"u8];
+        var json = encoded.AsSpan(prefix.Length..^2);
         json.Replace((byte)'\n', (byte)' ');
         json.Replace((byte)'\r', (byte)' ');
-        return [.. prefix, .. json, .. "\n\n"u8];
+        return encoded;
     }
 
     private async Task SendAsync(byte[] bytes)

@@ -1,7 +1,5 @@
 using System.Buffers;
-using System.Collections;
 using System.Text;
-using Google.Protobuf;
 using Grpc.Core;
 using Sched.V1;
 using Sched.Wire.Api;
@@ -32,40 +30,13 @@ internal static class HttpResponseWriter
         context.Response.ContentLength = json.Length + 1;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.XContentTypeOptions = "nosniff";
-        context.Response.BodyWriter.Write([.. json.Span, (byte)'\n']);
+        context.Response.BodyWriter.Write(json.Span);
+        context.Response.BodyWriter.Write("\n"u8);
         return Task.CompletedTask;
     }
 
-    /// <summary>
-    /// Sends an RPC response. If it contains exactly one result and that result is an error, sends it as an HTTP error
-    /// instead.
-    /// </summary>
-    public static Task SendAsync(HttpContext context, IMessage response) => FindSingleResultError(response) is { } error
-        ? SendErrorAsync(context, error)
-        : SendAsync(context, JsonWriter.Write(response));
-
-    /// <param name="context">The request.</param>
-    /// <param name="error">Why it is rejected.</param>
-    /// <param name="body">
-    /// The field that the request body maps to. Its name is stripped from error paths, since the client never wrote it.
-    /// </param>
-    public static Task SendErrorAsync(HttpContext context, RpcException error, string body = "")
-    {
-        var response = ToItemError(error);
-        if (body.Length > 1 && response.Fields.Count > 0)
-        {
-            foreach (var field in response.Fields)
-            {
-                field.Path = field.Path == body ? "body"
-                    : field.Path.StartsWith($"{body}.", StringComparison.Ordinal) ? field.Path[(body.Length + 1)..]
-                    : field.Path;
-            }
-
-            response.Message = ErrorTrailer.TextOf(response.Fields);
-        }
-
-        return SendErrorAsync(context, response);
-    }
+    public static Task SendErrorAsync(HttpContext context, RpcException error) =>
+        SendErrorAsync(context, ToItemError(error));
 
     public static Task SendErrorAsync(HttpContext context, ItemError response)
     {
@@ -100,12 +71,6 @@ internal static class HttpResponseWriter
         _ when context.Response.StatusCode >= StatusCodes.Status400BadRequest => StatusCode.PermissionDenied,
         _ => StatusCode.OK,
     };
-
-    private static ItemError? FindSingleResultError(IMessage response) =>
-        response.Descriptor.FindFieldByName("results")?.Accessor.GetValue(response) is IList { Count: 1 } results
-            && results[0] is IMessage only
-            ? only.Descriptor.FindFieldByName("error")?.Accessor.GetValue(only) as ItemError
-            : null;
 
     private static int MapStatus(StatusCode code, string reason) => (code, reason) switch
     {

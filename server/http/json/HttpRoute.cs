@@ -16,7 +16,7 @@ internal sealed class HttpRoute
 
     private HttpRoute(MethodDescriptor method, HttpRule rule)
     {
-        (RpcMethod, BodyField) = (method, rule.Body);
+        (RpcMethod, RpcPath, BodyField) = (method, RpcOptions.PathOf(method), rule.Body);
         (HttpVerb, PathTemplate) = rule.PatternCase switch
         {
             HttpRule.PatternOneofCase.Get => (HttpMethods.Get, rule.Get),
@@ -36,7 +36,14 @@ internal sealed class HttpRoute
             .OrderBy(static route => route.PathTemplate.EndsWith('}')),
     ];
 
+    // By the segment after '/v1', which is never a field.
+    private static ILookup<string, HttpRoute> RoutesByCollection { get; } =
+        AllRoutes.ToLookup(static route => route._pathSegments[2], StringComparer.Ordinal);
+
     public MethodDescriptor RpcMethod { get; }
+
+    /// <summary>The path of the RPC: <c>/package.Service/Method</c>.</summary>
+    public string RpcPath { get; }
 
     public string HttpVerb { get; }
 
@@ -54,6 +61,40 @@ internal sealed class HttpRoute
     /// <summary>The request field that a path segment maps to.</summary>
     public static string? GetSegmentFieldName(string part) =>
         part.StartsWith('{') ? part[1..part.IndexOf('}', StringComparison.Ordinal)] : null;
+
+    /// <summary>Finds the route of a request, and the fields in its path.</summary>
+    /// <param name="verb">The HTTP method.</param>
+    /// <param name="target">The undecoded path, with or without a query string.</param>
+    /// <exception cref="Grpc.Core.RpcException">No route matches.</exception>
+    public static (HttpRoute Route, Dictionary<string, string> Path) Match(string verb, string target)
+    {
+        var parts = target.Split('?', 2)[0].Split('/');
+        var (allowed, isKnown) = (new SortedSet<string>(StringComparer.Ordinal), false);
+        foreach (var route in RoutesByCollection[parts.Length > 2 ? Uri.UnescapeDataString(parts[2]) : ""])
+        {
+            // Once a route such as '/v1/queues/{name}:poll' has matched, even with the wrong HTTP method, do not fall
+            // back to a route that would treat ':poll' as part of the name.
+            if (isKnown && route.PathTemplate.EndsWith('}'))
+            {
+                break;
+            }
+
+            if (route.MatchPath(parts) is { } path)
+            {
+                if (route.HttpVerb == verb)
+                {
+                    return (route, path);
+                }
+
+                allowed.Add(route.HttpVerb);
+                isKnown |= !route.PathTemplate.EndsWith('}');
+            }
+        }
+
+        throw (allowed.Count > 0
+            ? ApiErrors.HttpMethodNotAllowed(verb, string.Join(", ", allowed))
+            : ApiErrors.NoSuchPath(JsonTranscoder.OpenApiPath)).ToException();
+    }
 
     /// <summary>Matches the raw, undecoded path: '%2F' is part of a name, and '/' is a separator.</summary>
     /// <param name="raw">The path segments.</param>

@@ -12,15 +12,14 @@ internal static class IdempotencyKey
     private const string Header = "Idempotency-Key";
     private const string IdFieldName = "id";
 
-    /// <summary>Derives the IDs that a request lacks from its header, if it has one.</summary>
-    public static void Apply(HttpRequest http, HttpRoute route, IMessage request)
+    /// <summary>Derives the IDs that a request lacks from its header if it has one, or else from its number.</summary>
+    public static void Apply(HttpRequest http, HttpRoute route, IMessage request, long number)
     {
         var values = http.Headers[Header];
         if (values.Count == 0)
         {
             // The client libraries retry every submission, even one that an application has written by hand.
-            if (request is SubmitJobRequest or SubmitJobsRequest or SetJobByUniqueKeyRequest
-                && CallerHeaders.GetRequestNumber(http) is > 0 and var number)
+            if (request is SubmitJobRequest or SubmitJobsRequest or SetJobByUniqueKeyRequest && number > 0)
             {
                 DeriveIds(route, request, $"request-{number}");
             }
@@ -34,7 +33,7 @@ internal static class IdempotencyKey
             throw ApiErrors.InvalidField(Header, "it is empty or repeated. Send exactly one key.").ToException();
         }
 
-        if (RpcOptions.Find(RpcOptions.PathOf(route.RpcMethod))?.IsSafeToRepeat(request) == false)
+        if (RpcOptions.Find(route.RpcPath)?.IsSafeToRepeat(request) == false)
         {
             throw ApiErrors.InvalidField(
                 Header, $"{route.RpcMethod.Name} cannot recognize a retry. Remove the header.").ToException();

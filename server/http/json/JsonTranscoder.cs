@@ -4,10 +4,8 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Sched.Dashboard;
 using Sched.Server.Auth;
-using Sched.Server.Telemetry;
 using Sched.V1;
 using Sched.Wire.Api;
-using Sched.Wire.Api.Json;
 
 namespace Sched.Server.Http;
 
@@ -28,7 +26,6 @@ internal sealed class JsonTranscoder(
 
     public async Task HandleAsync(HttpContext context)
     {
-        HttpRoute? route = null;
         try
         {
             // Check Sec-Fetch-Site, because some cross-site requests have no 'Origin' header.
@@ -50,66 +47,16 @@ internal sealed class JsonTranscoder(
 
             // Reading a large body is expensive, so authenticate and check the role first.
             var principal = await authenticator.AuthenticateAsync(context);
-            (route, var path) = MatchRoute(context);
+            var (route, path) = HttpRoute.Match(context.Request.Method, GetRawPath(context));
             context.Features.Set(route);
-            RoleFilter.ThrowIfDenied(GetRpcPath(route), principal);
-            var malformedJobs = new MalformedJobs();
-            var request = CreateRequest(route, path, context, malformedJobs, await ReadBodyAsync(context));
-            IdempotencyKey.Apply(context.Request, route, request);
-            TraceHeaders.CopyToJobs(context.Request, request);
-            if (route.IsEventStream)
-            {
-                var method = GetRpcPath(route);
-                using var events = new EventStreamWriter(context, time);
-                await events.StreamCallAsync(write => calls.InvokeStreamingAsync(method, request, context, write));
-                return;
-            }
-
-            if (route.RpcMethod.IsServerStreaming)
-            {
-                context.Response.ContentType = "application/octet-stream";
-                await calls.InvokeStreamingAsync(GetRpcPath(route), request, context, message =>
-                    context.Response.BodyWriter.WriteAsync(((BackupChunk)message).Data.Memory).AsTask());
-                return;
-            }
-
-            var response = await calls.InvokeUnaryAsync(GetRpcPath(route), request, context);
-            malformedJobs.SetErrors(response);
-            await HttpResponseWriter.SendAsync(context, response);
-        }
-        catch (JsonFieldException failure)
-        {
-            await HttpResponseWriter.SendErrorAsync(context, ToItemError(failure));
-        }
-        catch (OverflowException) when (!context.Response.HasStarted)
-        {
-            await HttpResponseWriter.SendErrorAsync(context, ApiErrors.MalformedRequest().ToItemError());
+            RoleFilter.ThrowIfDenied(route.RpcPath, principal);
+            var number = CallerHeaders.GetRequestNumber(context.Request);
+            await ServeAsync(context, route, new JsonCall(route, path, context.Request.Query, number));
         }
         catch (RpcException error) when (!context.Response.HasStarted)
         {
-#pragma warning disable CA1508 // The route is null only if matching it has failed.
-            await HttpResponseWriter.SendErrorAsync(context, error, route?.BodyField ?? "");
-#pragma warning restore CA1508
+            await HttpResponseWriter.SendErrorAsync(context, error);
         }
-    }
-
-    private static IMessage CreateRequest(
-        HttpRoute route, IReadOnlyDictionary<string, string> path, HttpContext context, MalformedJobs malformedJobs,
-        ReadOnlyMemory<byte> body)
-    {
-        var request = malformedJobs.CreateRequest(route, path, context.Request.Query, body);
-        QueueResets.Apply(body, request);
-        return request;
-    }
-
-    public static ItemError ToItemError(JsonFieldException failure)
-    {
-        FieldViolation[] fields =
-            [.. failure.All.Select(
-                static each => new FieldViolation { Path = each.Path, Description = $"it {each.Why}" })];
-        var isUnknown = failure.All.Any(static each => each.IsUnknown);
-        var reason = isUnknown ? ErrorReason.UnknownField : ErrorReason.InvalidField;
-        return new ApiError(StatusCode.InvalidArgument, reason, fields).ToItemError();
     }
 
     /// <summary>The path of the RPC that a request is for, even if it was rejected early; empty if unknown.</summary>
@@ -117,7 +64,8 @@ internal sealed class JsonTranscoder(
     {
         try
         {
-            return GetRpcPath(context.Features.Get<HttpRoute>() ?? MatchRoute(context).Route);
+            return (context.Features.Get<HttpRoute>()
+                ?? HttpRoute.Match(context.Request.Method, GetRawPath(context)).Route).RpcPath;
         }
         catch (RpcException)
         {
@@ -129,46 +77,55 @@ internal sealed class JsonTranscoder(
     private static string GetRawPath(HttpContext context) =>
         context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
 
-    private static string GetRpcPath(HttpRoute route) => $"/{route.RpcMethod.Service.FullName}/{route.RpcMethod.Name}";
-
-    private static (HttpRoute Route, Dictionary<string, string> Path) MatchRoute(HttpContext context)
+    private async Task ServeAsync(HttpContext context, HttpRoute route, JsonCall call)
     {
-        var parts = GetRawPath(context).Split('/');
-        var (allowed, isKnown) = (new SortedSet<string>(StringComparer.Ordinal), false);
-        foreach (var route in HttpRoute.AllRoutes)
+        try
         {
-            // Once a route such as '/v1/queues/{name}:poll' has matched, even with the wrong HTTP method, do not fall
-            // back to a route that would treat ':poll' as part of the name.
-            if (isKnown && route.PathTemplate.EndsWith('}'))
+            var request = await ReadRequestAsync(context, call);
+            if (route.IsEventStream)
             {
-                break;
+                using var events = new EventStreamWriter(context, time);
+                await events.StreamCallAsync(
+                    write => calls.InvokeStreamingAsync(route.RpcPath, request, context, write));
             }
-
-            if (route.MatchPath(parts) is { } path)
+            else if (route.RpcMethod.IsServerStreaming)
             {
-                if (route.HttpVerb == context.Request.Method)
-                {
-                    return (route, path);
-                }
-
-                allowed.Add(route.HttpVerb);
-                isKnown |= !route.PathTemplate.EndsWith('}');
+                context.Response.ContentType = "application/octet-stream";
+                await calls.InvokeStreamingAsync(route.RpcPath, request, context, message =>
+                    context.Response.BodyWriter.WriteAsync(((BackupChunk)message).Data.Memory).AsTask());
+            }
+            else
+            {
+                var result = call.ToResult(await calls.InvokeUnaryAsync(route.RpcPath, request, context));
+                await (result.Error is { } error
+                    ? HttpResponseWriter.SendErrorAsync(context, error)
+                    : HttpResponseWriter.SendAsync(context, result.Response.Memory));
             }
         }
-
-        throw (allowed.Count > 0
-            ? ApiErrors.HttpMethodNotAllowed(context.Request.Method, string.Join(", ", allowed))
-            : ApiErrors.NoSuchPath(OpenApiPath)).ToException();
+        catch (Exception failure) when (!context.Response.HasStarted && call.ToError(failure) is { } error)
+        {
+            await HttpResponseWriter.SendErrorAsync(context, error);
+        }
     }
 
     // RequestMemoryGuard has already buffered the whole body.
-    private static async Task<ReadOnlyMemory<byte>> ReadBodyAsync(HttpContext context)
+    private static async Task<IMessage> ReadRequestAsync(HttpContext context, JsonCall call)
     {
         var reader = context.Request.BodyReader;
         var buffer = (await reader.ReadAtLeastAsync(MaxBodyBytes + 1, context.RequestAborted)).Buffer;
-        var isTooLarge = buffer.Length > MaxBodyBytes;
-        var body = isTooLarge ? [] : buffer.ToArray();
-        reader.AdvanceTo(buffer.End);
-        return isTooLarge ? throw ApiErrors.BodyTooLarge(MaxBodyBytes).ToException() : body;
+        var length = buffer.Length;
+        try
+        {
+            ApiErrors.ThrowIf(length > MaxBodyBytes ? ApiErrors.BodyTooLarge(MaxBodyBytes) : null);
+
+            // A large body would otherwise be garbage on the large object heap, which is slow to allocate.
+            using var body = MemoryPool<byte>.Shared.Rent((int)length);
+            buffer.CopyTo(body.Memory.Span);
+            return call.ParseRequest(body.Memory[..(int)length], context.Request);
+        }
+        finally
+        {
+            reader.AdvanceTo(buffer.End);
+        }
     }
 }

@@ -53,7 +53,7 @@ internal sealed class MalformedJobs
     {
         foreach (var (position, _, error) in _errors)
         {
-            ((SubmitJobsResponse)response).Results[position].Error = JsonTranscoder.ToItemError(error);
+            ((SubmitJobsResponse)response).Results[position].Error = JsonCall.ToApiError(error).ToItemError();
         }
     }
 

@@ -22,6 +22,7 @@ internal static partial class ClientContract
     private static readonly (string Name, long Value)[] Limits =
     [
         ("MAX_ACKS_PER_REQUEST", Contract.RangesOf("AckLeasesRequest.acks").Length!.Value.Max),
+        ("MAX_CALLS_PER_REQUEST", Contract.RangesOf("MulticallRequest.calls").Length!.Value.Max),
         ("MAX_CONTINUATIONS", Nesting.MaxFollowUps),
         ("MAX_HEADERS", Contract.RangesOf("JobSpec.headers").Length!.Value.Max),
         ("MAX_HEADER_BYTES", Contract.RangesOf("JobSpec.headers").TotalBytes!.Value.Max),

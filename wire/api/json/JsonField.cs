@@ -1,3 +1,6 @@
+using System.Collections;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
@@ -12,24 +15,14 @@ public sealed record JsonField(string Name, FieldDescriptor[] Within, FieldDescr
     /// <inheritdoc cref="JsonShape.IsInline"/>
     internal bool IsInline { get; } = JsonShape.IsInline(Field);
 
-    /// <summary>Returns the message that contains this field, or null if that message is not set.</summary>
-    internal IMessage? OwnerIn(IMessage message)
-    {
-        foreach (var field in Within)
-        {
-            if (field.Accessor.GetValue(message) is not IMessage inner)
-            {
-                return null;
-            }
+    internal JsonEncodedText EncodedName { get; } = JsonEncodedText.Encode(Name);
 
-            message = inner;
-        }
-
-        return message;
-    }
+    /// <summary>Returns the field's value in its own message; null if it is absent, empty, zero or false.</summary>
+    internal Func<IMessage, object?> GetIfSet { get; } = CreateGetter(Field);
 
     /// <summary>Returns the message that contains this field, creating it if necessary.</summary>
-    internal IMessage MakeOwnerIn(IMessage message) => Within.Aggregate(message, GetOrAdd);
+    internal IMessage MakeOwnerIn(IMessage message) =>
+        Within.Length == 0 ? message : Within.Aggregate(message, GetOrAdd);
 
     /// <summary>Returns the message in a field of <paramref name="owner"/>, creating it if necessary.</summary>
     public static IMessage GetOrAdd(IMessage owner, FieldDescriptor field)
@@ -41,5 +34,29 @@ public sealed record JsonField(string Name, FieldDescriptor[] Within, FieldDescr
         }
 
         return inner;
+    }
+
+    // Most of a response's fields are not set, so testing them is most of the work of writing it.
+    private static Func<IMessage, object?> CreateGetter(FieldDescriptor field)
+    {
+        var accessor = field.Accessor;
+        return field switch
+        {
+            { IsRepeated: true } => owner => accessor.GetValue(owner) is var all && Unsafe.As<ICollection>(all).Count > 0
+                ? all
+                : null,
+            { FieldType: FieldType.Message } => accessor.GetValue,
+            { HasPresence: true } => owner => accessor.HasValue(owner) ? accessor.GetValue(owner) : null,
+            { FieldType: FieldType.String } => owner => accessor.GetValue(owner) is string { Length: > 0 } text
+                ? text
+                : null,
+            { FieldType: FieldType.Bytes } => owner => accessor.GetValue(owner) is ByteString { Length: > 0 } bytes
+                ? bytes
+                : null,
+            { FieldType: FieldType.Enum } => owner => accessor.GetValue(owner) is var name && (int)name != 0
+                ? name
+                : null,
+            _ => owner => accessor.GetValue(owner) is not (false or 0 or 0L) and var value ? value : null,
+        };
     }
 }

@@ -371,9 +371,25 @@ public static partial class JsonReader
     private static ByteString Bytes(JsonElement value, string path) => value.ValueKind switch
     {
         JsonValueKind.Null => ByteString.Empty,
-        JsonValueKind.String => ByteString.CopyFromUtf8(Text(value, path)),
+        JsonValueKind.String => Unescape(value, path),
         _ => ByteString.CopyFrom(JsonMarshal.GetRawUtf8Value(value)),
     };
+
+    // A payload is not converted to UTF-16 and back.
+    private static ByteString Unescape(JsonElement value, string path)
+    {
+        var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(value));
+        reader.Read();
+        var bytes = GC.AllocateUninitializedArray<byte>(reader.ValueSpan.Length);
+        try
+        {
+            return UnsafeByteOperations.UnsafeWrap(bytes.AsMemory(0, reader.CopyString(bytes)));
+        }
+        catch (InvalidOperationException)
+        {
+            throw HalfCharacter(path);
+        }
+    }
 
     private static ByteString Base64(JsonElement value, string path)
     {

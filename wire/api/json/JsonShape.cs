@@ -14,7 +14,7 @@ public sealed class JsonShape
     private static readonly ConcurrentDictionary<MessageDescriptor, JsonShape> Known = new();
 
     // A descriptor copies its options on every call, and these are read for each value of a request or response.
-    private static readonly ConcurrentDictionary<FieldDescriptor, FieldOptions?> OptionsByField = new();
+    private static readonly ConcurrentDictionary<FieldDescriptor, Options> OptionsByField = new();
     private static readonly ConcurrentDictionary<EnumValueDescriptor, string> NamesByValue = new();
 
     private readonly Dictionary<string, JsonField> _byName = new(StringComparer.Ordinal);
@@ -24,16 +24,20 @@ public sealed class JsonShape
         var fields = new List<JsonField>();
         Add(fields, type, []);
         Fields = fields;
-        foreach (var field in fields)
+        OwnFields = [.. fields.Where(static field => field.Within.Length == 0)];
+        foreach (var field in fields.Where(field => !_byName.TryAdd(field.Name, field)))
         {
-            _byName.TryAdd(field.Name, field);
+            RepeatedNames.Add(field.Name);
         }
     }
 
     /// <summary>All fields. If two have the same name, the first with a value is used.</summary>
     public IReadOnlyList<JsonField> Fields { get; }
 
-    internal bool HasRepeatedNames => _byName.Count < Fields.Count;
+    /// <summary>The fields that are not those of an inlined message.</summary>
+    internal JsonField[] OwnFields { get; }
+
+    internal List<string> RepeatedNames { get; } = [];
 
     public IEnumerable<string> Names => _byName.Keys;
 
@@ -63,7 +67,7 @@ public sealed class JsonShape
     /// <summary>
     /// Whether the fields of the given message-typed field are flattened into the enclosing JSON object.
     /// </summary>
-    public static bool IsInline(FieldDescriptor field) => Has(field, JsonExtensions.JsonInline);
+    public static bool IsInline(FieldDescriptor field) => OptionsOf(field).IsInline;
 
     /// <summary>Whether the field's message type has a field with the given name.</summary>
     internal static bool HasInside(FieldDescriptor field, string name) =>
@@ -71,20 +75,33 @@ public sealed class JsonShape
             && Of(field.MessageType).Find(name) is not null;
 
     /// <summary>The field whose value is accepted as shorthand for the whole message; null if none.</summary>
-    internal static FieldDescriptor? ShortOf(FieldDescriptor field) =>
-        OptionsOf(field)?.GetExtension(JsonExtensions.JsonShort) is { Length: > 0 } name
-            ? field.MessageType.FindFieldByName(name)
+    internal static FieldDescriptor? ShortOf(FieldDescriptor field) => OptionsOf(field).Short;
+
+    internal static bool IsText(FieldDescriptor field) => OptionsOf(field).IsText;
+
+    internal static bool IsJsonValue(FieldDescriptor field) => OptionsOf(field).IsJsonValue;
+
+    internal static bool IsVerbatim(FieldDescriptor field) => OptionsOf(field).IsVerbatim;
+
+    internal static bool IsPositive(FieldDescriptor field) => OptionsOf(field).IsPositive;
+
+    private static Options OptionsOf(FieldDescriptor field) =>
+        OptionsByField.GetOrAdd(field, static field => new Options(field, field.GetOptions() ?? new()));
+
+    private sealed class Options(FieldDescriptor declared, FieldOptions options)
+    {
+        public bool IsInline { get; } = options.GetExtension(JsonExtensions.JsonInline);
+
+        public bool IsText { get; } = options.GetExtension(JsonExtensions.JsonText);
+
+        public bool IsJsonValue { get; } = options.GetExtension(JsonExtensions.JsonValue);
+
+        public bool IsVerbatim { get; } = options.GetExtension(JsonExtensions.JsonVerbatim);
+
+        public bool IsPositive { get; } = options.GetExtension(JsonExtensions.JsonPositive);
+
+        public FieldDescriptor? Short { get; } = options.GetExtension(JsonExtensions.JsonShort) is { Length: > 0 } name
+            ? declared.MessageType.FindFieldByName(name)
             : null;
-
-    internal static bool IsText(FieldDescriptor field) => Has(field, JsonExtensions.JsonText);
-
-    internal static bool IsJsonValue(FieldDescriptor field) => Has(field, JsonExtensions.JsonValue);
-
-    internal static bool IsPositive(FieldDescriptor field) => Has(field, JsonExtensions.JsonPositive);
-
-    private static bool Has(FieldDescriptor field, Google.Protobuf.Extension<FieldOptions, bool> option) =>
-        OptionsOf(field)?.GetExtension(option) == true;
-
-    private static FieldOptions? OptionsOf(FieldDescriptor field) =>
-        OptionsByField.GetOrAdd(field, static field => field.GetOptions());
+    }
 }

@@ -3,6 +3,7 @@ using System.Collections;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
@@ -15,20 +16,31 @@ namespace Sched.Wire.Api.Json;
 /// </summary>
 public static class JsonWriter
 {
+    // What the names of the fields may add to the first buffer.
+    private const int MaxNameBytes = 64 * 1024;
+
+    // The JSON writer requires this much.
+    private const int MinBufferBytes = 256;
+
     private static readonly JsonWriterOptions Relaxed = new()
     {
         Encoder = MinimalJsonEncoder.Instance,
         SkipValidation = true,
     };
 
-    private static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
+    private static readonly SearchValues<char> ControlCharacters = SearchValues.Create(
+        [.. Enumerable.Range(0, 0xA0).Select(static code => (char)code)
+            .Where(static each => char.IsControl(each) && each is not ('\n' or '\r' or '\t'))]);
 
     /// <param name="message">The message.</param>
     /// <param name="withEmptyLists">False: also omit empty top-level lists.</param>
     /// <param name="isLine">Write a single line: a payload object that contains line breaks becomes a string.</param>
     public static ReadOnlyMemory<byte> Write(IMessage message, bool withEmptyLists = true, bool isLine = false)
     {
-        var output = new ArrayBufferWriter<byte>();
+        // Growing the buffer would copy a large response several times.
+        var encodedBytes = message.CalculateSize();
+        var output = new ArrayBufferWriter<byte>(
+            encodedBytes + (encodedBytes / 8) + Math.Min(2 * encodedBytes, MaxNameBytes) + MinBufferBytes);
         using (var json = new Utf8JsonWriter(output, Relaxed))
         {
             Write(json, message, isLine, withEmptyLists);
@@ -39,58 +51,44 @@ public static class JsonWriter
 
     private static void Write(Utf8JsonWriter json, IMessage message, bool isLine, bool withEmptyLists = false)
     {
-        json.WriteStartObject();
         var shape = JsonShape.Of(message.Descriptor);
-        var written = shape.HasRepeatedNames ? new HashSet<string>(StringComparer.Ordinal) : null;
-        foreach (var field in shape.Fields)
-        {
-            if (!field.IsInline
-                && field.OwnerIn(message) is { } owner
-                && (HasValue(field.Field, owner) || (withEmptyLists && field is { Field.IsRepeated: true, Within: [] }))
-                && written?.Add(field.Name) != false)
-            {
-                WriteField(json, field.Field, owner, isLine);
-            }
-        }
-
+        json.WriteStartObject();
+        WriteFields(json, message, shape, new Level(isLine, withEmptyLists, shape.RepeatedNames));
         json.WriteEndObject();
     }
 
-    private static bool HasValue(FieldDescriptor field, IMessage owner) =>
-        field.HasPresence
-            ? field.Accessor.HasValue(owner)
-            : field.Accessor.GetValue(owner) switch
-            {
-                ICollection all => all.Count > 0,
-                string text => text.Length > 0,
-                ByteString bytes => bytes.Length > 0,
-                bool flag => flag,
-                int number => number != 0,
-                var other => Convert.ToInt64(other, CultureInfo.InvariantCulture) != 0,
-            };
-
-    private static void WriteField(Utf8JsonWriter json, FieldDescriptor field, IMessage owner, bool isLine)
+    private static void WriteFields(Utf8JsonWriter json, IMessage message, JsonShape shape, Level level)
     {
-        var value = field.Accessor.GetValue(owner);
-        if (value is ByteString exact && JsonShape.IsJsonValue(field))
+        foreach (var field in shape.OwnFields)
         {
-            json.WriteBase64String(field.Name + JsonShape.Base64Suffix, exact.Span);
-            return;
+            var value = field.GetIfSet(message)
+                ?? (level.WithEmptyLists && field.Field.IsRepeated ? field.Field.Accessor.GetValue(message) : null);
+            if (field.IsInline && value is IMessage inner)
+            {
+                WriteFields(json, inner, JsonShape.Of(inner.Descriptor), level with { WithEmptyLists = false });
+            }
+            else if (value is ByteString bytes && level.TryClaim(field.Name))
+            {
+                WriteBytes(json, field, bytes, message, level.IsLine);
+            }
+            else if (value is not (null or ByteString) && level.TryClaim(field.Name))
+            {
+                json.WritePropertyName(field.EncodedName);
+                WriteField(json, field.Field, value, level.IsLine);
+            }
         }
+    }
 
-        if (value is ByteString bytes)
+    private static void WriteField(Utf8JsonWriter json, FieldDescriptor field, object value, bool isLine)
+    {
+        if (!field.IsRepeated)
         {
-            var isText = JsonShape.IsText(field) || HasOpaquePayload(owner)
-                || (isLine && bytes.Span.ContainsAny((byte)'\n', (byte)'\r'));
-            WriteBytes(json, field.Name, bytes.Memory, isText);
-            return;
+            WriteValue(json, field, value, isLine);
         }
-
-        json.WritePropertyName(field.Name);
-        if (value is IDictionary map)
+        else if (field.IsMap)
         {
             json.WriteStartObject();
-            foreach (DictionaryEntry entry in map)
+            foreach (DictionaryEntry entry in (IDictionary)value)
             {
                 json.WritePropertyName((string)entry.Key);
                 WriteValue(json, field.MessageType.FindFieldByNumber(2), entry.Value!, isLine);
@@ -98,25 +96,23 @@ public static class JsonWriter
 
             json.WriteEndObject();
         }
-        else if (value is IList list)
+        else
         {
+            var list = (IList)value;
             json.WriteStartArray();
-            foreach (var item in list)
+            for (var i = 0; i < list.Count; i++)
             {
-                WriteValue(json, field, item, isLine);
+                WriteValue(json, field, list[i]!, isLine);
             }
 
             json.WriteEndArray();
-        }
-        else
-        {
-            WriteValue(json, field, value, isLine);
         }
     }
 
     // A client's JSON parser would lose the whitespace and number formats of bytes that happen to be JSON.
     private static bool HasOpaquePayload(IMessage owner) =>
-        owner.Descriptor.FindFieldByName("content_type")?.Accessor.GetValue(owner) is string { Length: > 0 } type
+        JsonShape.Of(owner.Descriptor).Find("content_type") is { Within: [] } field
+        && field.GetIfSet(owner) is string { Length: > 0 } type
         && !type.Contains("json", StringComparison.OrdinalIgnoreCase);
 
     private static void WriteValue(Utf8JsonWriter json, FieldDescriptor field, object value, bool isLine)
@@ -136,7 +132,7 @@ public static class JsonWriter
                 json.WriteStringValue(number.ToString(CultureInfo.InvariantCulture));
                 break;
             case Timestamp instant:
-                json.WriteStringValue(FormatInstant(instant.ToDateTime()));
+                WriteInstant(json, instant.ToDateTime());
                 break;
             case Duration span:
                 json.WriteStringValue(DurationFormat.Of(span.ToTimeSpan()));
@@ -144,36 +140,45 @@ public static class JsonWriter
             case FieldMask mask:
                 json.WriteStringValue(string.Join(',', mask.Paths));
                 break;
-            case IMessage message:
-                Write(json, message, isLine);
+            case System.Enum:
+                var known = field.EnumType.FindValueByNumber((int)value);
+                json.WriteStringValue(known is null ? $"{value}" : JsonShape.NameOf(known));
                 break;
             default:
-                var known = field.EnumType.FindValueByNumber(Convert.ToInt32(value, CultureInfo.InvariantCulture));
-                json.WriteStringValue(known is null ? $"{value}" : JsonShape.NameOf(known));
+                Write(json, (IMessage)value, isLine);
                 break;
         }
     }
 
     // Cuts the round-trip format after the milliseconds, which is several times faster than a custom format.
-    private static string FormatInstant(DateTime utc) =>
-        $"{utc.ToString("O", CultureInfo.InvariantCulture).AsSpan(0, "2031-07-01T08:00:00.000".Length)}Z";
+    private static void WriteInstant(Utf8JsonWriter json, DateTime utc)
+    {
+        Span<char> text = stackalloc char["2031-07-01T08:00:00.0000000Z".Length];
+        utc.TryFormat(text, out _, "O", CultureInfo.InvariantCulture);
+        var length = "2031-07-01T08:00:00.000".Length;
+        text[length] = 'Z';
+        json.WriteStringValue(text[..(length + 1)]);
+    }
 
     /// <summary>
     /// Writes a bytes field. A JSON object or array that is <see cref="InlineJson">safe</see> is written verbatim,
     /// other text as a string, and binary data as base64 with "_base64" appended to the field name.
     /// </summary>
-    private static void WriteBytes(Utf8JsonWriter json, string name, ReadOnlyMemory<byte> bytes, bool isText)
+    private static void WriteBytes(Utf8JsonWriter json, JsonField field, ByteString bytes, IMessage owner, bool isLine)
     {
-        if (!isText && InlineJson.IsSafe(bytes))
+        var isExact = JsonShape.IsJsonValue(field.Field);
+        var mayEmbed = !isExact && !JsonShape.IsText(field.Field) && !HasOpaquePayload(owner)
+            && !(isLine && bytes.Span.ContainsAny((byte)'\n', (byte)'\r'));
+        if (JsonShape.IsVerbatim(field.Field) || (mayEmbed && InlineJson.IsSafe(bytes.Memory)))
         {
-            json.WritePropertyName(name);
+            json.WritePropertyName(field.EncodedName);
             json.WriteRawValue(bytes.Span, skipInputValidation: true);
         }
-        else if (TryText(bytes, out var text))
+        else if (!isExact && TryText(bytes.Memory, out var text))
         {
             // In parts, because the writer reserves up to 18 bytes for each character that it is given.
             const int PartChars = 2_048;
-            json.WritePropertyName(name);
+            json.WritePropertyName(field.EncodedName);
             var rest = text.AsSpan();
             for (; rest.Length > PartChars; rest = rest[PartChars..])
             {
@@ -184,22 +189,24 @@ public static class JsonWriter
         }
         else
         {
-            json.WriteBase64String(name + JsonShape.Base64Suffix, bytes.Span);
+            json.WriteBase64String(field.Name + JsonShape.Base64Suffix, bytes.Span);
         }
     }
 
     /// <summary>Whether the bytes are readable text.</summary>
     public static bool TryText(ReadOnlyMemory<byte> bytes, out string text)
     {
-        try
-        {
-            text = Strict.GetString(bytes.Span);
-            return !text.Any(static c => char.IsControl(c) && c is not ('\n' or '\r' or '\t'));
-        }
-        catch (DecoderFallbackException)
-        {
-            text = "";
-            return false;
-        }
+        var isUtf8 = Utf8.IsValid(bytes.Span);
+        text = isUtf8 ? Encoding.UTF8.GetString(bytes.Span) : "";
+        return isUtf8 && !text.AsSpan().ContainsAny(ControlCharacters);
+    }
+
+    /// <summary>One JSON object, which has the fields of a message and of the messages that it inlines.</summary>
+    private readonly record struct Level(bool IsLine, bool WithEmptyLists, List<string> RepeatedNames)
+    {
+        private readonly HashSet<string>? _written = RepeatedNames.Count == 0 ? null : [];
+
+        /// <summary>Of the fields with the same name, only the first with a value is written.</summary>
+        public bool TryClaim(string name) => _written is null || !RepeatedNames.Contains(name) || _written.Add(name);
     }
 }

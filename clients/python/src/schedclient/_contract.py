@@ -2,6 +2,7 @@
 # Do not edit. To regenerate, run 'make docs-reference'.
 
 MAX_ACKS_PER_REQUEST = 1_000
+MAX_CALLS_PER_REQUEST = 256
 MAX_CONTINUATIONS = 50
 MAX_HEADERS = 32
 MAX_HEADER_BYTES = 4_096
@@ -18,6 +19,7 @@ NON_IDEMPOTENT_ROUTES = (
     "DELETE /v1/unique-keys/[^/]+",
     "POST /v1/jobs:requeue",
     "POST /v1/jobs:reschedule",
+    "POST /v1/multicall",
     "POST /v1/queues/[^/]+:poll",
     "POST /v1/unique-keys:cancel",
 )
