@@ -482,7 +482,7 @@ export class Sched {
 
   /** Sends any HTTP API request (see docs/reference/http-api.md). Idempotent requests are retried. */
   call<Response = unknown>(method: string, path: string, body?: object): Promise<Response> {
-    return this.#transport.request(method, path, { body });
+    return this.#transport.request(method, path, { body, isAlone: true });
   }
 
   /** Starts a worker inside the application's process. Call its `stop` method when the application shuts down. */

@@ -2,6 +2,7 @@
 // Do not edit. To regenerate, run 'make docs-reference'.
 
 export const MAX_ACKS_PER_REQUEST = 1_000;
+export const MAX_CALLS_PER_REQUEST = 256;
 export const MAX_CONTINUATIONS = 50;
 export const MAX_HEADERS = 32;
 export const MAX_HEADER_BYTES = 4_096;
@@ -19,6 +20,7 @@ export const NON_IDEMPOTENT_ROUTES = [
   "DELETE /v1/unique-keys/[^/]+",
   "POST /v1/jobs:requeue",
   "POST /v1/jobs:reschedule",
+  "POST /v1/multicall",
   "POST /v1/queues/[^/]+:poll",
   "POST /v1/unique-keys:cancel",
 ];

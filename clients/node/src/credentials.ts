@@ -3,6 +3,9 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Converter } from "./validation.js";
 
+/** The API token cannot be read or sent, which no retry changes. */
+export class TokenError extends Error {}
+
 // What an HTTP header can carry.
 const TOKEN_PATTERN = /^[!-~]*$/;
 
@@ -48,7 +51,7 @@ export class Credentials {
     const [place, fix] = tokenFile
       ? [`SCHED_TOKEN_FILE ('${redact(tokenFile)}')`, "Save only the token in that file, as UTF-8."]
       : [this.#given === undefined ? "SCHED_TOKEN" : "'token'", "Set it to only the token."];
-    throw new Error(`The API token in ${place} has characters other than visible ASCII. ${fix}`);
+    throw new TokenError(`The API token in ${place} has characters other than visible ASCII. ${fix}`);
   }
 }
 
@@ -57,6 +60,6 @@ function readTokenFile(path: string): string {
     return readFileSync(path, "utf8");
   } catch (error) {
     // The cause is left out, because it has the path.
-    throw new Error(`Cannot read the file in SCHED_TOKEN_FILE: ${redact((error as Error).message)}.`);
+    throw new TokenError(`Cannot read the file in SCHED_TOKEN_FILE: ${redact((error as Error).message)}.`);
   }
 }

@@ -97,7 +97,10 @@ export class JobDefinition<Payload, Result> {
 
   /** Submits a job, and resolves when it is stored durably. Concurrent submissions share requests. */
   async submit(payload: Payload, options: SubmitOptions = {}): Promise<JobHandle<Result>> {
-    return this.#send(this.#specOf(options, payload));
+    const { transport, submitter } = this.#services;
+    const spec = this.#specOf(options, payload);
+    const encoded = transport.encoder.hasCodec ? await transport.encoder.encodeJob(spec, spec.id) : spec;
+    return new JobHandle(transport, await submitter.submit(encoded));
   }
 
   /**
@@ -182,12 +185,6 @@ export class JobDefinition<Payload, Result> {
       return changed?.type ? changed : invalid("The result of onSubmit", "the job to submit", changed);
     }, request);
     return buildSpec(this.#defaults, { ...submitOptions(options, "The result of onSubmit"), type }, payload);
-  }
-
-  async #send(spec: WireJobSpec): Promise<JobHandle<Result>> {
-    const { transport, submitter } = this.#services;
-    const encoded = transport.encoder.hasCodec ? await transport.encoder.encodeJob(spec, spec.id) : spec;
-    return new JobHandle(transport, await submitter.submit(encoded));
   }
 }
 

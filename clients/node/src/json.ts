@@ -121,7 +121,8 @@ function isJson(contentType: string): boolean {
 
 // A handler would receive a string where its payload type promises a Date, and a plain object for a Buffer.
 function rejectChangedPayload(this: Record<string, unknown>, key: string, value: unknown): unknown {
-  const isChanged = types.isDate(this[key]) || ArrayBuffer.isView(this[key]);
+  const original = this[key];
+  const isChanged = typeof original === "object" && (types.isDate(original) || ArrayBuffer.isView(original));
   if (isChanged || ["function", "symbol", "bigint"].includes(typeof value)) throw notJson(key, this[key]);
   return rejectLostValue.call(this, key, value);
 }

@@ -17,18 +17,21 @@ export type SubmitMiddleware = (job: JobRequest) => JobRequest;
 export type RunMiddleware = (job: JobContext, next: () => Promise<unknown>) => unknown;
 
 /** Runs `handler` inside the middleware, of which the first is the outermost. Returns the handler's result. */
-export async function runWithMiddleware(
+export function runWithMiddleware(
   [middleware, ...inner]: readonly RunMiddleware[],
   job: JobContext,
-  handler: () => unknown,
+  handler: () => Promise<unknown>,
 ): Promise<unknown> {
-  if (!middleware) return handler();
+  return middleware ? runAround(middleware, job, () => runWithMiddleware(inner, job, handler)) : handler();
+}
+
+async function runAround(middleware: RunMiddleware, job: JobContext, next: () => Promise<unknown>): Promise<unknown> {
   let result: Promise<unknown> | undefined;
   let settled: Promise<unknown> | undefined;
   try {
     await middleware(job, () => {
       if (result) throw new Error("onRun called next() twice. To run the handler again, throw and let the job retry.");
-      result = runWithMiddleware(inner, job, handler);
+      result = next();
       settled = result.catch(() => {});
       return result;
     });

@@ -223,7 +223,7 @@ export const batchOptions = message({ onSuccess: template, onFinish: template } 
 
 /** Combines a definition's fields with the converted options and the payload of one call. */
 export function buildSpec(defaults: WireJobSpec, overrides: Record<string, unknown>, payload: unknown): WireJobSpec {
-  const spec = { ...defaults, ...overrides };
+  const spec = Object.assign({}, defaults, overrides);
   for (const name of ["headers", "labels", "retry"]) {
     const [base, own] = [defaults[name], overrides[name]] as (object | undefined)[];
     if (base && own) spec[name] = { ...base, ...(name === "retry" && replacedDelays(own)), ...own };

@@ -37,7 +37,11 @@ export function countThatFits(
 
 /** Whether the size of a request that can be split may have caused its connection to be closed. */
 export function mayBeSizeReset(source: object | undefined, json: string | undefined, error: SchedError): boolean {
-  const code = (error.cause as NodeJS.ErrnoException | undefined)?.code;
-  const canSplit = typeof source === "function" && (source as BodySource).canSplit === true;
-  return canSplit && (json?.length ?? 0) >= MIN_SUSPECT_LENGTH && (code === "ECONNRESET" || code === "EPIPE");
+  return typeof source === "function" && (source as BodySource).canSplit === true && isSizeReset(json, error.cause);
+}
+
+/** Whether a request's size may have caused this network error. */
+export function isSizeReset(json: string | undefined, error: unknown): boolean {
+  const code = (error as NodeJS.ErrnoException | undefined)?.code;
+  return (json?.length ?? 0) >= MIN_SUSPECT_LENGTH && (code === "ECONNRESET" || code === "EPIPE");
 }

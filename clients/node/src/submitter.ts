@@ -32,7 +32,7 @@ interface Submission {
    * The `submitMany` call of the job: for each job that was not created, the error that its dependents get, and the
    * error that has stopped the call.
    */
-  call?: { dependencyErrors: Map<string, unknown>; failure?: unknown };
+  call: { dependencyErrors: Map<string, unknown>; failure?: unknown } | undefined;
   deadline: Deadline;
   failures: number;
   /** The call ID of the job's first request. Its retries keep it, and so get the cluster's first answer. */
@@ -62,7 +62,7 @@ export class Submitter {
   /** Takes ownership of `spec`. The job gets its ID before the first attempt, so that retries are idempotent. */
   submit(spec: WireJobSpec): Promise<WireSubmitted> {
     this.#scheduleSending();
-    return this.#enqueue(spec, this.#waiting, { deadline: Deadline.after(this.#transport.timeoutMs) });
+    return this.#enqueue(spec, this.#waiting, Deadline.after(this.#transport.timeoutMs));
   }
 
   /** Like `submit` for each job, but sends the jobs in order, one request at a time. */
@@ -70,8 +70,8 @@ export class Submitter {
     const queue: Submission[] = [];
 
     // A job does not time out while it waits for its request.
-    const shared = { deadline: Deadline.forRetries(Infinity), call: { dependencyErrors: new Map<string, unknown>() } };
-    const responses = specs.map((spec) => this.#enqueue(spec, queue, shared));
+    const [deadline, call] = [Deadline.forRetries(Infinity), { dependencyErrors: new Map<string, unknown>() }];
+    const responses = specs.map(async (spec) => this.#enqueue(spec, queue, deadline, call));
     void this.#sendInOrder(queue);
     return responses;
   }
@@ -90,25 +90,39 @@ export class Submitter {
     return encoded;
   }
 
-  async #enqueue(
+  #enqueue(
     spec: WireJobSpec,
     queue: Submission[],
-    fields: Pick<Submission, "deadline" | "call">,
+    deadline: Deadline,
+    call?: Submission["call"],
   ): Promise<WireSubmitted> {
     const isGenerated = spec.id === undefined;
-    let timer: NodeJS.Timeout | undefined;
-    const response = await this.serialize(spec, (json) => {
+    return this.serialize(spec, (json) => {
       return new Promise<WireSubmitted>((resolve, reject) => {
-        const submission: Submission = { spec, json, failures: 0, isSettled: false, resolve, reject, ...fields };
+        const submission: Submission = {
+          spec,
+          json,
+          call,
+          deadline,
+          failures: 0,
+          isSettled: false,
+          resolve: (response) => {
+            clearTimeout(timer);
+
+            // Only this client's own retry can have repeated a generated ID.
+            resolve(isGenerated && response.duplicate ? { ...response, duplicate: false } : response);
+          },
+          reject: (error) => {
+            clearTimeout(timer);
+            reject(error);
+          },
+        };
         queue.push(submission);
 
         // The job can also time out while it waits for a sender, or in a request that it shares with a later call.
-        timer = fields.deadline.startTimer((error) => fail(submission, submission.rejection ?? error));
+        const timer = deadline.startTimer((error) => fail(submission, submission.rejection ?? error));
       });
-    }).finally(() => clearTimeout(timer));
-
-    // Only this client's own retry can have repeated a generated ID.
-    return isGenerated ? { ...response, duplicate: false } : response;
+    });
   }
 
   #scheduleSending(): void {
@@ -176,6 +190,7 @@ export class Submitter {
       }, request.length),
       deadline: latestDeadline(request),
       callId,
+      isAlone: true,
     });
     return submissions.filter((submission, index) => {
       const result = results[index];

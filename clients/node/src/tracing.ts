@@ -31,12 +31,21 @@ export function traceSubmit<T>(spec: WireJobSpec, submit: () => Promise<T>): Pro
 export function traceRun<T>(job: WireLease, queue: string, run: () => Promise<T>, suspended: () => boolean) {
   if (!api || !tracer) return run();
   const parent = api.propagation.extract(api.ROOT_CONTEXT, job.headers ?? {});
-  const attributes = { ...attributesOf("run", "process", queue, job), "sched.job.attempt": job.attempt };
+  const attributes = attributesOf("run", "process", queue, job);
+  attributes["sched.job.attempt"] = job.attempt;
   const options = { kind: api.SpanKind.CONSUMER, attributes };
   return tracer.startActiveSpan(`run ${job.type}`, options, parent, (span) => endAfter(span, run, suspended));
 }
 
-async function endAfter<T>(span: OpenTelemetry.Span, operation: () => Promise<T>, suspended = () => false): Promise<T> {
+function endAfter<T>(span: OpenTelemetry.Span, operation: () => Promise<T>, suspended = () => false): Promise<T> {
+  return span.isRecording() ? recordUntilEnd(span, operation, suspended) : operation();
+}
+
+async function recordUntilEnd<T>(
+  span: OpenTelemetry.Span,
+  operation: () => Promise<T>,
+  suspended: () => boolean,
+): Promise<T> {
   try {
     return await operation();
   } catch (error) {
@@ -48,7 +57,12 @@ async function endAfter<T>(span: OpenTelemetry.Span, operation: () => Promise<T>
   }
 }
 
-function attributesOf(name: string, type: string, queue: string, job: { id?: string; type: string }) {
+function attributesOf(
+  name: string,
+  type: string,
+  queue: string,
+  job: { id?: string; type: string },
+): OpenTelemetry.Attributes {
   return {
     "messaging.system": "sched",
     "messaging.operation.name": name,

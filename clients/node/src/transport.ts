@@ -1,28 +1,23 @@
-import { randomBytes } from "node:crypto";
-import type { RequestOptions as HttpOptions, IncomingMessage } from "node:http";
-import { text } from "node:stream/consumers";
+import { randomFillSync } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { CaFile } from "./ca-file.js";
 import { NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS } from "./contract.js";
-import { Credentials } from "./credentials.js";
+import { Credentials, TokenError } from "./credentials.js";
 import { Deadline } from "./deadline.js";
 import { Encoder } from "./encoder.js";
-import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
+import { type Endpoint, Endpoints } from "./endpoints.js";
 import { messageOf, SchedError, UNAVAILABLE } from "./errors.js";
-import { parseOr } from "./json.js";
+import { EventParser, HttpSender, RESPONSE_MS, readJson, tooLarge } from "./http.js";
+import { type Call, Multiplexer } from "./multicall.js";
 import { proxySafe } from "./paths.js";
 import { type BodySource, MAX_RESETS, mayBeSizeReset } from "./splitting.js";
-import type { WireError } from "./wire.js";
 import type { WorkerServices } from "./worker/settings.js";
 
-// The time that a healthy node may take to respond. A long poll adds its wait time.
-const RESPONSE_MS = 15_000;
+// A larger call gains little from sharing a request.
+const MAX_SHARED_LENGTH = 16 << 10;
 
 // A stream without any data for this long is opened again, in case its connection is dead.
 const STREAM_IDLE_MS = 60_000;
-
-/** The headers of every request, without the API token. */
-export const HEADERS = { "content-type": "application/json", "sched-client": "schedclient-node" };
 
 const DECLARE_ORDERING = "/v1/queues:declare-ordering";
 
@@ -33,12 +28,7 @@ const NON_IDEMPOTENT = new RegExp(`^(${NON_IDEMPOTENT_ROUTES.join("|")})$`);
 
 const NO_CODEC = new Encoder();
 
-const UNKNOWN = 2;
-const RESOURCE_EXHAUSTED = 8;
 const UNAUTHENTICATED = 16;
-
-// As in gRPC, these statuses mean UNAVAILABLE if they come from a proxy.
-const UNAVAILABLE_STATUSES = [429, 502, 503, 504];
 
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
 const UNTRUSTED = /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER_CERT|CERT_SIGNATURE_FAILURE/;
@@ -61,6 +51,8 @@ export interface RequestOptions {
   deadline?: Deadline;
   /** How long the node may hold a long poll. */
   waitMs?: number;
+  /** Never shares a request with other calls. A long poll never does. */
+  isAlone?: boolean;
   /** Repeats the request after a lost response even if its route is not idempotent. */
   alwaysRetry?: boolean;
   /** Goes directly to a reachable leader even if its URL is not configured. Only for requests that may be repeated. */
@@ -87,6 +79,8 @@ export class Transport {
   readonly namespace: string | undefined;
   readonly #orderingDue = new Map<string, number>();
   readonly #encoder: Encoder;
+  readonly #http: HttpSender;
+  readonly #multiplexers = new WeakMap<Endpoint, Multiplexer>();
 
   constructor(settings: TransportSettings) {
     this.caFile = settings.caFile ? new CaFile(settings.caFile) : undefined;
@@ -95,16 +89,12 @@ export class Transport {
     this.credentials = new Credentials(settings.token);
     this.namespace = settings.namespace;
     this.#encoder = settings.encoder ?? NO_CODEC;
+    this.#http = new HttpSender(this.endpoints, this.credentials);
   }
 
   /** The test mode records jobs as they are. */
   get encoder(): Encoder {
     return Transport.standIn ? NO_CODEC : this.#encoder;
-  }
-
-  #headers(): Record<string, string> {
-    const token = this.credentials.readToken();
-    return token ? { ...HEADERS, authorization: `Bearer ${token}` } : HEADERS;
   }
 
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<T> {
@@ -114,26 +104,26 @@ export class Transport {
       await this.#declareOrderings({ deadline, signal });
     }
 
-    const idempotent = options.alwaysRetry || isIdempotent(method, path);
     const json = typeof options.body === "function" ? undefined : JSON.stringify(options.body);
 
     // All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
-    const callId = options.callId ?? newCallId();
+    const callId = method === "GET" ? undefined : (options.callId ?? newCallId());
     for (let failures = 0, resets = 0; ; failures++) {
-      const [endpoint, headers] = [this.endpoints.choose(prefersLeader), { ...this.#headers(), "sched-call": callId }];
+      const endpoint = this.endpoints.choose(prefersLeader);
       const body = typeof options.body === "function" ? options.body() : json;
+      const call = { method, path: this.#target(path), body, callId, deadline, signal, prefersLeader };
+      const isAlone = options.isAlone || waitMs > 0 || (body?.length ?? 0) > MAX_SHARED_LENGTH;
       try {
-        const request = { method, headers, timeout: RESPONSE_MS + waitMs, signal };
-        const response = await this.#send(endpoint, path, request, body, deadline);
-        const content = await read(endpoint, response);
-        void this.endpoints.recordSuccess(endpoint, response.headers, prefersLeader);
-        return content as T;
+        return (await (isAlone
+          ? this.#sendAlone(endpoint, call, waitMs)
+          : this.#multiplexer(endpoint).send(call))) as T;
       } catch (cause) {
         const error = this.#transientError(endpoint, cause, signal);
         if (mayBeSizeReset(options.body, body, error) && ++resets === MAX_RESETS) {
           throw tooLarge(endpoint, "the connection was reset");
         }
 
+        const idempotent = options.alwaysRetry || isIdempotent(method, path);
         if (!deadline.allowsRetry || (!idempotent && mayHaveApplied(error))) throw error;
         await backOff(failures, signal, deadline, this.#countNodesAfter(error));
         if (!deadline.allowsRetry) throw error;
@@ -145,15 +135,18 @@ export class Transport {
   async *events<T>(path: string, signal: AbortSignal | undefined): AsyncGenerator<T, never> {
     while (Transport.standIn) yield Transport.standIn(this, "GET", path) as T;
     for (let failures = 0; ; failures++) {
-      const [endpoint, headers] = [this.endpoints.choose(), { ...this.#headers(), accept: "text/event-stream" }];
+      const [endpoint, headers] = [this.endpoints.choose(), { accept: "text/event-stream" }];
       let nodes = 1;
       try {
-        const response = await this.#send(endpoint, path, { method: "GET", headers, timeout: STREAM_IDLE_MS, signal });
-        if (response.statusCode !== 200) await read(endpoint, response);
-        for await (const { event, data } of parseEvents(response)) {
-          if (event === "error") throw new SchedError(JSON.parse(data));
-          failures = 0;
-          yield JSON.parse(data);
+        const options = { method: "GET", headers, timeout: STREAM_IDLE_MS, signal };
+        const response = await this.#http.send(endpoint, this.#target(path), options);
+        if (response.statusCode !== 200) await readJson(endpoint, response);
+        const events = new EventParser();
+        for await (const text of response.setEncoding("utf8")) {
+          for (const data of events.parse<T>(text)) {
+            failures = 0;
+            yield data;
+          }
         }
       } catch (cause) {
         nodes = this.#countNodesAfter(this.#transientError(endpoint, cause, signal));
@@ -192,6 +185,7 @@ export class Transport {
   // Returns the error of a failed attempt if a retry may succeed, and throws it otherwise.
   #transientError(endpoint: Endpoint, cause: unknown, signal: AbortSignal | undefined): SchedError {
     signal?.throwIfAborted();
+    if (cause instanceof TokenError) throw cause;
 
     // The load balancer that an unlisted leader bypasses may be what adds the API token.
     const needsProxy = (cause as SchedError).code === UNAUTHENTICATED && !this.endpoints.isListed(endpoint);
@@ -205,36 +199,37 @@ export class Transport {
     return new SchedError({ code: UNAVAILABLE, message }, { cause });
   }
 
-  // Waits until the deadline, as long as the node passes health checks.
-  #send(
-    endpoint: Endpoint,
-    path: string,
-    options: HttpOptions,
-    body?: string,
-    deadline?: Deadline,
-  ): Promise<IncomingMessage> {
-    const url = new URL(endpoint.url + proxySafe(path));
-    if (this.namespace) url.searchParams.set("namespace", this.namespace);
-    return new Promise((resolve, reject) => {
-      let received: IncomingMessage | undefined;
-      const request = endpoint.request(url, options).on("response", (response) => {
-        received = response;
-        endpoint.recordResponse();
-        resolve(response);
+  #target(path: string): string {
+    const safe = proxySafe(path);
+    if (!this.namespace) return safe;
+    const [base, query] = safe.split(/\?(.*)/s);
+    const parameters = new URLSearchParams(query);
+    parameters.set("namespace", this.namespace);
+    return `${base}?${parameters}`;
+  }
+
+  async #sendAlone(endpoint: Endpoint, call: Call, waitMs = 0): Promise<unknown> {
+    const { method, path, body, callId, deadline, signal, prefersLeader } = call;
+    const options = { method, headers: callId ? { "sched-call": callId } : {}, timeout: RESPONSE_MS + waitMs, signal };
+    const response = await this.#http.send(endpoint, path, options, body, deadline);
+    const content = await readJson(endpoint, response);
+    void this.endpoints.recordSuccess(endpoint, response.headers, prefersLeader);
+    return content;
+  }
+
+  #multiplexer(endpoint: Endpoint): Multiplexer {
+    let multiplexer = this.#multiplexers.get(endpoint);
+    if (!multiplexer) {
+      multiplexer = new Multiplexer(endpoint, {
+        http: this.#http,
+        sendAlone: (call) => this.#sendAlone(endpoint, call),
+        onResponse: (response, prefersLeader) =>
+          this.endpoints.recordSuccess(endpoint, response.headers, prefersLeader),
       });
-      const watchdog = setInterval(async () => {
-        if (this.endpoints.hasAlternativeTo(endpoint) && !(await endpoint.isAlive()))
-          request.destroy(new Error("health check failed"));
-      }, SILENCE_MS);
-      const timer = deadline?.startTimer((error) => (received ?? request).destroy(error));
-      request.on("close", () => {
-        clearInterval(watchdog);
-        clearTimeout(timer);
-      });
-      request.on("timeout", () => request.destroy(new Error("timeout")));
-      request.on("error", reject);
-      request.end(body);
-    });
+      this.#multiplexers.set(endpoint, multiplexer);
+    }
+
+    return multiplexer;
   }
 }
 
@@ -246,43 +241,6 @@ export async function backOff(failures: number, signal?: AbortSignal, deadline?:
   const delayMs = Math.min(2_000 / nodes, 100 * 1.3 ** failures) * (0.5 + Math.random() / 2);
   const remainingMs = Math.max(0, (deadline?.retryUntil ?? Infinity) - performance.now());
   await sleep(Math.min(delayMs, remainingMs), undefined, { signal }).catch(() => signal?.throwIfAborted());
-}
-
-async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unknown> {
-  const [status, body] = [response.statusCode ?? 0, await text(response)];
-  const json = parseOr(body, undefined) as Partial<WireError> | undefined;
-  if (status === 200 && json) return json;
-  if (status === 413 && !json?.reason) throw tooLarge(endpoint, "HTTP 413");
-
-  const isUnavailable = !json?.reason && UNAVAILABLE_STATUSES.includes(status);
-  if (typeof json?.code === "number" && json.message) {
-    throw new SchedError({ ...(json as WireError), code: isUnavailable ? UNAVAILABLE : json.code });
-  }
-
-  throw new SchedError({
-    code: isUnavailable ? UNAVAILABLE : UNKNOWN,
-    message: `${endpoint} returned HTTP ${status}. Check that this is the URL of a Sched node.`,
-  });
-}
-
-function tooLarge(endpoint: Endpoint, evidence: string): SchedError {
-  const message = `The request is too large for ${endpoint} (${evidence}). Raise the proxy's size limit.`;
-  return new SchedError({ code: RESOURCE_EXHAUSTED, reason: "MESSAGE_TOO_LARGE", message });
-}
-
-async function* parseEvents(response: IncomingMessage): AsyncGenerator<{ event: string; data: string }> {
-  let pending = "";
-  for await (const chunk of response.setEncoding("utf8")) {
-    const blocks = (pending + chunk).split(/\r?\n\r?\n/);
-    pending = blocks.pop() ?? "";
-    for (const block of blocks) {
-      const lines = block.split(/\r?\n/);
-      const values = (field: string) =>
-        lines.filter((line) => line.startsWith(field)).map((line) => line.slice(field.length).trimStart());
-      const data = values("data:").join("\n");
-      if (data) yield { event: values("event:")[0] ?? "message", data };
-    }
-  }
 }
 
 function mayCreateQueues(path: string): boolean {
@@ -301,6 +259,12 @@ function codeOf(error: unknown): string | undefined {
   return (error as NodeJS.ErrnoException | undefined)?.code;
 }
 
+// Each request for random bytes costs more than the rest of a shared call.
+const randomNumbers = new BigUint64Array(256);
+let usedNumbers = 0;
+
 export function newCallId(): string {
-  return `${randomBytes(8).readBigUInt64LE() >> 2n}`;
+  usedNumbers %= randomNumbers.length;
+  if (usedNumbers === 0) randomFillSync(randomNumbers);
+  return `${(randomNumbers[usedNumbers++] ?? 0n) >> 2n}`;
 }

@@ -94,9 +94,10 @@ export function list<T>(item: Converter<T>): Converter<T[]> {
 
 /** Accepts an object with only the schema's fields, and keeps their names. */
 export function fields<S extends Record<string, Converter>>(schema: S) {
+  const known = Object.keys(schema);
   return (value: unknown, path: string) => {
     const converted: Record<string, unknown> = {};
-    for (const [name, item] of entriesOf(value, path, Object.keys(schema))) {
+    for (const [name, item] of entriesOf(value, path, known)) {
       converted[name] = schema[name]?.(item, `${path}.${name}`);
     }
 
@@ -108,8 +109,12 @@ export function fields<S extends Record<string, Converter>>(schema: S) {
 export function message(schema: Record<string, Converter>): Converter<Record<string, unknown>> {
   const convert = fields(schema);
   const snakeCase = (name: string) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-  return (value, path) =>
-    Object.fromEntries(Object.entries(convert(value, path)).map(([name, item]) => [snakeCase(name), item]));
+  const wireNames = new Map(Object.keys(schema).map((name) => [name, snakeCase(name)]));
+  return (value, path) => {
+    const renamed: Record<string, unknown> = {};
+    for (const [name, item] of Object.entries(convert(value, path))) renamed[wireNames.get(name) ?? name] = item;
+    return renamed;
+  };
 }
 
 // Omits undefined values, which would otherwise override defaults.

@@ -1,7 +1,7 @@
 import { Deadline } from "./deadline.js";
 import type { Transport } from "./transport.js";
 import { abortSignal, between, fields } from "./validation.js";
-import { beginWait } from "./worker/deadlock-detector.js";
+import { beginWait } from "./worker/attempt-scope.js";
 
 // Shorter than the idle timeout of common proxies, which is 60 s.
 const LONG_POLL_MS = 30_000;

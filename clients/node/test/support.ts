@@ -1,13 +1,13 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
+import { once, setMaxListeners } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, request as forward, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createTlsServer, type ServerOptions } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
+import { json, text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -104,8 +104,42 @@ export interface Exchange {
   pass(): Promise<void>;
 }
 
-/** Starts a proxy in front of the node, in which a test can observe requests and inject faults. Returns its URL. */
+/**
+ * Starts a proxy in front of the node, in which a test can observe calls and inject faults. Returns its URL. Each call of
+ * a multicall becomes an exchange of its own.
+ */
 export async function proxy(
+  t: TestContext,
+  handle: (exchange: Exchange) => unknown,
+  tls?: ServerOptions,
+): Promise<string> {
+  const split = (exchange: Exchange) => (exchange.path === "/v1/multicall" ? unpack(exchange, url) : handle(exchange));
+  const url = await requestProxy(t, split);
+  return tls ? requestProxy(t, split, tls) : url;
+}
+
+async function unpack({ request, response, body }: Exchange, url: string): Promise<void> {
+  const left = new AbortController();
+  setMaxListeners(0, left.signal);
+  response.on("close", () => left.abort());
+  const send = async ({ method: line, number, request: content }: Json) => {
+    const [method, path] = line.split(" ");
+    const headers = { ...request.headers, "content-length": undefined, "sched-call": number };
+    const given = Object.fromEntries(Object.entries(headers).filter(([, value]) => value !== undefined));
+    const sent = forward(url + path, { method, headers: given, signal: left.signal }).on("error", ignore);
+    const [received] = await once(sent.end(JSON.stringify(content)), "response");
+    return { [received.statusCode === 200 ? "response" : "error"]: await json(received) };
+  };
+  const answer = async (call: Json, index: number) => {
+    const result = await send(call).catch(() => ({ error: { code: 14, message: "The response was lost." } }));
+    response.write(`data: ${JSON.stringify({ results: [{ index, ...result }] })}\n\n`);
+  };
+  await Promise.all(body.calls.map(answer));
+  response.end();
+}
+
+/** Like `proxy`, but a multicall is one exchange. */
+export async function requestProxy(
   t: TestContext,
   handle: (exchange: Exchange) => unknown,
   tls?: ServerOptions,

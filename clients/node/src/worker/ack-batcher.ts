@@ -53,7 +53,7 @@ export class AckBatcher {
   async #send(acks: WaitingAck[]): Promise<void> {
     this.#requests++;
     const body = () => `{"acks":[${acks.map(({ json }) => json).join(",")}]}`;
-    const options = { body, deadline: Deadline.forOneAttempt(TIMEOUT_MS), prefersLeader: true };
+    const options = { body, deadline: Deadline.forOneAttempt(TIMEOUT_MS), prefersLeader: true, isAlone: true };
     const response = await this.#transport
       .request<{ results?: { acked?: object }[] }>("POST", "/v1/leases:ack", options)
       .catch(() => undefined);

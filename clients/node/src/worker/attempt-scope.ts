@@ -2,13 +2,22 @@ import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 
 type OnUncaught = (error: unknown, origin: NodeJS.UncaughtExceptionOrigin) => void;
 
-const currentListener = new AsyncLocalStorage<OnUncaught>();
+/** A handler's wait for the jobs at a path. */
+export interface Wait {
+  jobsPath: string;
+  startedAt: number;
+}
+
+// Each further storage would slow down every promise of the process.
+const currentScope = new AsyncLocalStorage<AttemptScope>();
 
 /**
  * The asynchronous context of one attempt. What its code stores in an `AsyncLocalStorage` reaches no other attempt, and
  * what its timers, listeners and promises throw goes to `onUncaught` instead of ending the process.
  */
 export class AttemptScope {
+  readonly onUncaught: OnUncaught;
+  readonly waits = new Set<Wait>();
   readonly #resource: AsyncResource;
 
   constructor(onUncaught: OnUncaught) {
@@ -17,7 +26,8 @@ export class AttemptScope {
       guardMicrotasks();
     }
 
-    this.#resource = currentListener.run(onUncaught, () => new AsyncResource("schedclient.attempt"));
+    this.onUncaught = onUncaught;
+    this.#resource = currentScope.run(this, () => new AsyncResource("schedclient.attempt"));
   }
 
   run<T>(operation: () => T): T {
@@ -26,12 +36,20 @@ export class AttemptScope {
 }
 
 export function isInAttempt(): boolean {
-  return currentListener.getStore() !== undefined;
+  return currentScope.getStore() !== undefined;
+}
+
+/** Records that the calling handler, if any, waits for the jobs at the path. The returned function ends the wait. */
+export function beginWait(jobsPath: string): () => void {
+  const waits = currentScope.getStore()?.waits;
+  const wait = { jobsPath, startedAt: performance.now() };
+  waits?.add(wait);
+  return () => waits?.delete(wait);
 }
 
 // A permanent listener for "uncaughtException" would also keep the application's own errors from ending the process.
 function claimError(): void {
-  const listener = currentListener.getStore();
+  const listener = currentScope.getStore()?.onUncaught;
   if (listener) process.once("uncaughtException", listener);
 }
 
@@ -39,7 +57,7 @@ function claimError(): void {
 function guardMicrotasks(): void {
   const queue = globalThis.queueMicrotask;
   globalThis.queueMicrotask = (callback) => {
-    const listener = currentListener.getStore();
+    const listener = currentScope.getStore()?.onUncaught;
     if (!listener || typeof callback !== "function") return queue(callback);
     queue(() => {
       try {

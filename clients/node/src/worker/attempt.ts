@@ -1,7 +1,5 @@
-import { format } from "node:util";
 import { CodecError, KeyDeletedError } from "../codec.js";
-import { MAX_PROGRESS_NOTE_CHARS, MAX_RESULT_BYTES } from "../contract.js";
-import { childSpecs } from "../definition.js";
+import { MAX_RESULT_BYTES } from "../contract.js";
 import type { ErrorSource } from "../encoder.js";
 import {
   ClientFail,
@@ -9,25 +7,22 @@ import {
   Fail,
   findChildFailure,
   JobAbortedError,
-  JobFailedError,
   messageOf,
   RateLimited,
   Snooze,
   type StopReason,
   UnreadableState,
 } from "../errors.js";
-import type { JobState } from "../handle.js";
-import { decodePayload, decodeResult, encodeResult } from "../json.js";
+import { decodePayload, encodeResult } from "../json.js";
 import { runWithMiddleware } from "../middleware.js";
 import { traceRun } from "../tracing.js";
-import { invalid, milliseconds, text } from "../validation.js";
-import { awaitedTargetOf } from "../waits.js";
-import type { WireAck, WireChildSpec, WireLease } from "../wire.js";
+import { milliseconds } from "../validation.js";
+import type { WireAck, WireLease } from "../wire.js";
 import type { AckBatcher } from "./ack-batcher.js";
+import { AttemptContext } from "./attempt-context.js";
 import { AttemptScope } from "./attempt-scope.js";
-import { GroupRunner } from "./children.js";
 import { Cleanups } from "./cleanups.js";
-import type { Handler, JobContext, SignalOptions } from "./context.js";
+import type { Handler, JobContext } from "./context.js";
 import type { DeadlockDetector } from "./deadlock-detector.js";
 import { CallGuard } from "./guard.js";
 import type { KeepAliveThread } from "./keep-alive-thread.js";
@@ -35,11 +30,8 @@ import { Lease } from "./lease.js";
 import { LeaseRequests } from "./lease-requests.js";
 import { JobOutput } from "./output.js";
 import type { WorkerServices } from "./settings.js";
-import { StepRunner } from "./steps.js";
 import { probeThreadPool } from "./thread-pool.js";
-
-// More than the cluster stores of an error.
-const ACK_BYTES = 16_384;
+import { truncate } from "./truncate.js";
 
 // A heartbeat reports a run timeout as a cancellation, and the cluster's timer starts slightly before the worker's.
 const TIMEOUT_SKEW_MS = 1_000;
@@ -68,6 +60,7 @@ export class Attempt {
   /** Set if the handler has not written the error of its ack. */
   #errorSource: { ack: WireAck; source: ErrorSource } | undefined;
   #onAbort: (() => void) | undefined;
+  #abortReason: Error | undefined;
   #isLeftToExpire = false;
   #isAcknowledged = false;
   #hasCaughtInterruption = false;
@@ -84,7 +77,7 @@ export class Attempt {
     this.#cleanups = new Cleanups(job.id, services.logger);
     this.#output = new JobOutput(services, job);
     this.#requests = new LeaseRequests(services.transport, job, {
-      signal: this.#controller.signal,
+      controller: this.#controller,
       abort,
       isWorkerStopping: () => services.isStopping(),
       flushOutput: () => this.#output.flush(),
@@ -99,9 +92,17 @@ export class Attempt {
    * release waits for `pollEnded`, because a poll in progress would take the job again. Never throws.
    */
   async acknowledge(ack: WireAck, pollEnded: () => Promise<unknown>): Promise<boolean> {
-    await this.#output.close();
+    const output = this.#output.close();
+    if (output) await output;
     const stored = "success" in ack ? ack : await this.#encodeError(ack);
-    this.#isAcknowledged = await this.#sendAck(stored, pollEnded);
+    if ("release" in ack && !this.#requests.isSuspended) await pollEnded();
+    if (this.#requests.isSuspended || this.#isLeftToExpire) {
+      this.#lease.stopHeartbeats();
+      this.#isAcknowledged = !this.#isLeftToExpire;
+    } else {
+      this.#isAcknowledged = await this.#lease.ack(stored, this.#services.acks, this.#services.isStopping);
+    }
+
     if (this.#isAcknowledged && this.#hasCaughtInterruption) await this.#requests.reportCaughtInterruption();
     return this.#isAcknowledged;
   }
@@ -120,11 +121,13 @@ export class Attempt {
     const { stopGraceMs } = this.#services.settings;
     const timeoutMs = runTimeoutMs(this.#job);
     const timers = timeoutMs === Infinity ? [] : [setTimeout(() => this.abort("RUN_TIMEOUT"), timeoutMs)];
-    const abandoned = new Promise<undefined>((resolve) => {
-      this.#onAbort = () => timers.push(setTimeout(() => resolve(undefined), stopGraceMs));
-    });
+    let abandon: (ack: undefined) => void;
+    this.#onAbort = () => timers.push(setTimeout(() => abandon(undefined), stopGraceMs));
     const settled = this.#scope.run(() => this.#invoke(handler));
-    const ack = await Promise.race([settled, abandoned]);
+    const ack = await new Promise<WireAck | undefined>((resolve, reject) => {
+      abandon = resolve;
+      settled.then(resolve, reject);
+    });
     this.#onAbort = undefined;
     for (const timer of timers) clearTimeout(timer);
     if (ack) {
@@ -135,7 +138,7 @@ export class Attempt {
     void this.#scope.run(() => this.#cleanups.close());
 
     // After an uncaught exception, the handler most likely waits for the callback that threw it, and holds nothing.
-    if (!this.#stopReason) return { retry: truncate(messageOf(this.#controller.signal.reason)) };
+    if (!this.#stopReason) return { retry: truncate(messageOf(this.#abortReason)) };
 
     this.#services.onLostSlot(this.#job, "ignored its signal", settled);
     if (this.#stopReason === "WORKER_STOPPING") {
@@ -144,17 +147,7 @@ export class Attempt {
       return { release: true };
     }
 
-    return { retry: `${messageOf(this.#controller.signal.reason)} The handler did not stop within ${stopGraceMs} ms.` };
-  }
-
-  async #sendAck(ack: WireAck, pollEnded: () => Promise<unknown>): Promise<boolean> {
-    if (!this.#requests.isSuspended) {
-      if ("release" in ack) await pollEnded();
-      if (!this.#isLeftToExpire) return this.#lease.ack(ack, this.#services.acks, this.#services.isStopping);
-    }
-
-    this.#lease.stopHeartbeats();
-    return !this.#isLeftToExpire;
+    return { retry: `${messageOf(this.#abortReason)} The handler did not stop within ${stopGraceMs} ms.` };
   }
 
   async #encodeError(ack: WireAck): Promise<WireAck> {
@@ -178,7 +171,8 @@ export class Attempt {
   }
 
   #abort(reason: Error): void {
-    if (!this.#onAbort || this.#controller.signal.aborted) return;
+    if (!this.#onAbort || this.#abortReason) return;
+    this.#abortReason = reason;
     this.#onAbort();
 
     // The signal's listeners are the handler's code.
@@ -192,7 +186,7 @@ export class Attempt {
   }
 
   get #stopReason(): StopReason | undefined {
-    return (this.#controller.signal.reason as JobAbortedError | undefined)?.reason;
+    return (this.#abortReason as JobAbortedError | undefined)?.reason;
   }
 
   // A handler can return on its signal and leave a blocked thread behind. Once all threads are blocked, later jobs time
@@ -206,22 +200,24 @@ export class Attempt {
   }
 
   async #invoke(handler: Handler<unknown, unknown>): Promise<WireAck> {
-    const [{ signal }, cleanups] = [this.#controller, this.#cleanups];
+    const cleanups = this.#cleanups;
+    let stopObserving: (() => void) | undefined;
     try {
       const { middleware, deadlockDetector } = this.#services;
       const { encoder, key } = this.#requests;
       if (encoder.hasCodec) {
         await encoder.decode(this.#job, "payload", "parent_result");
-        signal.throwIfAborted();
+        if (this.#abortReason) throw this.#abortReason;
       }
 
       const guard = new CallGuard(this.#requests, () => this.#onInterruptionCaught());
       const job = this.#context(guard);
       const start = () => handler(decodePayload(this.#job), job);
-      const call = () => guard.runHandler(start).finally(() => cleanups.run());
-      const run = () => guard.supervise(() => runWithMiddleware(middleware, job, call)).finally(() => cleanups.close());
-      const traced = () => traceRun(this.#job, this.#queue, run, () => this.#requests.isSuspended);
-      const result = encodeResult(await deadlockDetector.observe(job, traced));
+      const call = () => cleanups.after(guard.runHandler(start), "run");
+      const supervised = () => guard.supervise(() => runWithMiddleware(middleware, job, call));
+      const run = () => cleanups.after(supervised(), "close");
+      stopObserving = deadlockDetector.observe(job, this.#scope.waits);
+      const result = encodeResult(await traceRun(this.#job, this.#queue, run, () => this.#requests.isSuspended));
       return { success: result && this.#limit(encoder.hasCodec ? await encoder.encodeText(result, key) : result) };
     } catch (error) {
       if (error instanceof CodecError) return this.#from("codec", this.#ackOfCodecError(error));
@@ -249,12 +245,14 @@ export class Attempt {
       // The ack of a suspended job is never sent.
       if (this.#requests.isSuspended || this.#stopReason === "WORKER_STOPPING") return { release: true };
 
-      const isAbort = signal.aborted && error instanceof Error && error.name === "AbortError";
-      const description = isAbort ? messageOf(signal.reason) : describeError(error);
+      const isAbort = this.#abortReason && error instanceof Error && error.name === "AbortError";
+      const description = isAbort ? messageOf(this.#abortReason) : describeError(error);
       this.#services.logger.warn(`Attempt ${this.#job.attempt} of job '${this.#job.id}' failed: ${description}`);
 
       // The stop signal can also have reached the handler's child processes or closed its connections.
-      return this.#services.isStopping() && !signal.aborted ? { release: true } : { retry: truncate(description) };
+      return this.#services.isStopping() && !this.#abortReason ? { release: true } : { retry: truncate(description) };
+    } finally {
+      stopObserving?.();
     }
   }
 
@@ -283,95 +281,13 @@ export class Attempt {
   }
 
   #context(guard: CallGuard): JobContext {
-    const [job, requests, { logger }] = [this.#job, this.#requests, this.#services];
-    const steps = new StepRunner(job, requests, guard, logger);
-    const runGroup = async (name: string, specs: WireChildSpec[], withOutcomes: boolean) => {
-      const group = new GroupRunner(requests, guard, logger, name, specs);
-      const outcomes = await group.outcomes();
-      if (outcomes.some(({ succeeded }) => !succeeded)) steps.saved.askBeforeNextStep();
-      return (withOutcomes ? outcomes : group.results()) as never[];
-    };
-    const members: Omit<JobContext, "cursor"> = {
-      id: job.id,
-      type: job.type,
-      queue: this.#queue,
-      attempt: job.attempt,
-      executionId: job.execution_id,
-      fencingToken: BigInt(job.fencing_token),
-      key: job.key,
-      headers: job.headers ?? {},
-      labels: job.labels ?? {},
-      batch: job.batch,
-      ...scheduleOf(job),
-      signal: this.#controller.signal,
-      progress: (percent, note = "") => {
-        if (!(percent >= 0 && percent <= 100)) invalid("The progress", "between 0 and 100", percent);
-        const shortNote = text(note, "The note").slice(0, MAX_PROGRESS_NOTE_CHARS);
-        this.#lease.reportProgress(Math.floor(percent), truncate(shortNote));
-      },
-      print: (...values) => this.#output.write(format(...values)),
-      predecessorResult: <Result>() => predecessorResultOf(job) as Result,
-      onAttemptEnd: (cleanup) => this.#cleanups.add(cleanup),
-      dependencies: async () => (await guard.shield(requests.readDependencies())).map(awaitedTargetOf),
-      step: (name, action) => guard.run(name, () => steps.run(name, action)) as Promise<never>,
-      saveCursor: (cursor) => {
-        // The guard records a failure, so a save that is not awaited need not end the process.
-        const saved = guard.shield(steps.saveCursor(cursor));
-        saved.catch(() => {});
-        return saved;
-      },
-      waitFor: (targets) => guard.mustBeAwaited("waitFor()", steps.waitFor(targets)),
-      sleep: (name, duration) => guard.run(name, () => steps.sleep(name, duration)),
-      waitForSignal: (name: string, options?: SignalOptions) =>
-        guard.run(name, () => steps.waitForSignal(name, options)) as Promise<never>,
-      runChildren: (name, ...children) => guard.run(name, () => runGroup(name, childSpecs(...children), false)),
-      runChildrenWithOutcomes: (name, ...children) =>
-        guard.run(name, () => runGroup(name, childSpecs(...children), true)),
-    };
-    return Object.assign(new Context(steps), members);
+    const [lease, output, cleanups] = [this.#lease, this.#output, this.#cleanups];
+    const parts = { guard, requests: this.#requests, lease, output, cleanups, logger: this.#services.logger };
+    return new AttemptContext(this.#job, this.#queue, parts);
   }
-}
-
-// Reading the cursor outside a step fails the job. Copying or logging an object does not call an inherited getter.
-class Context {
-  readonly #steps: StepRunner;
-
-  constructor(steps: StepRunner) {
-    this.#steps = steps;
-  }
-
-  get cursor(): unknown {
-    return this.#steps.cursor;
-  }
-}
-
-function predecessorResultOf(job: WireLease): unknown {
-  const { "sched-parent": id, "sched-parent-state": state, "sched-parent-error": error } = job.headers ?? {};
-  if (id === undefined) throw new Error(`Job '${job.id}' has no predecessor. Submit it as another job's onSuccess.`);
-  if (state !== "SUCCEEDED") throw new JobFailedError(id, state as JobState, error);
-  return decodeResult({
-    id,
-    result: job.parent_result,
-    result_base64: job.parent_result_base64,
-    result_truncated: job.parent_result_truncated,
-  });
 }
 
 export function runTimeoutMs({ run_timeout: timeout }: WireLease): number {
   // A lease that is about to expire can have a negative remaining time, which the API writes as "none".
   return timeout === undefined ? Infinity : timeout === "none" ? 0 : milliseconds(timeout, "run_timeout");
-}
-
-function scheduleOf({ schedule, scheduled_fire_time_local: local, time_zone: timeZone = "UTC" }: WireLease) {
-  return {
-    schedule,
-    scheduledFireTime: local ? new Date(local) : undefined,
-    scheduledFireTimeLocal: local,
-    timeZone: schedule === undefined ? undefined : timeZone,
-  };
-}
-
-// The round trip through UTF-8 also replaces unpaired surrogates, which the cluster would reject.
-function truncate(value: string, maxBytes = ACK_BYTES): string {
-  return Buffer.from(value).toString("utf8", 0, maxBytes);
 }

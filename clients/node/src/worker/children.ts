@@ -45,10 +45,13 @@ export class GroupRunner {
     this.#specs = specs;
   }
 
-  /** Returns the outcomes if the group has finished. Otherwise it submits the missing children, and suspends. */
-  async outcomes(): Promise<ChildOutcome[]> {
+  /**
+   * Returns the outcomes if the group has finished. Otherwise it submits the missing children, and suspends. `mayExist`
+   * is false if no earlier attempt has saved anything.
+   */
+  async outcomes(mayExist: boolean): Promise<ChildOutcome[]> {
     const [name, count] = [this.#name, this.#specs.length];
-    await this.#submit().catch((error) => {
+    await this.#submit(mayExist).catch((error) => {
       if (hasReason(error, "CHILDREN_CHANGED")) this.#guard.waitForAnotherBuild(`${error.reason}: ${error.message}`);
       if (!hasReason(error, ...PERMANENT)) throw error;
       this.#guard.fail(`The group '${name}' was rejected with ${error.reason}. ${error.message}`);
@@ -71,10 +74,12 @@ export class GroupRunner {
     return outcomes.map((outcome) => outcome.result());
   }
 
-  async #submit(): Promise<void> {
+  async #submit(mayExist: boolean): Promise<void> {
     const { encoder, jobId, key } = this.#lease;
     this.#identity = identityOf(this.#name, this.#specs, await encoder.saltOfChildren(jobId, key));
-    let response = await this.#send({}, []);
+
+    // Ask first, so that the children of an existing group are not sent in vain.
+    let response: WireChildrenResponse = mayExist ? await this.#send({}, []) : { state: "CHILDREN_NEW" };
     if (response.payloads_changed) {
       this.#logger.warn(
         `Job '${this.#lease.jobId}' passes other payloads to its group '${this.#name}' than an earlier ` +

@@ -33,6 +33,15 @@ export class Cleanups {
     return this.run();
   }
 
+  /** Like `result.finally(() => this[action]())`, with one promise instead of three if there is no cleanup. */
+  after<T>(result: Promise<T>, action: "run" | "close"): Promise<T> {
+    const settle = () => this[action]()?.then(() => result);
+    return result.then(
+      (value) => settle() ?? value,
+      () => settle() ?? result,
+    );
+  }
+
   async #runAfter(earlier: Promise<void> | undefined): Promise<void> {
     await earlier;
     for (let cleanup = this.#waiting.pop(); cleanup; cleanup = this.#waiting.pop()) {

@@ -1,5 +1,5 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import type { WireJob } from "../wire.js";
+import type { Wait } from "./attempt-scope.js";
 import type { JobContext } from "./context.js";
 import type { WorkerServices } from "./settings.js";
 
@@ -8,21 +8,6 @@ const CHECK_MS = 2_000;
 
 // Limits the requests of one check for a handler that waits for many jobs.
 const MAX_READS_PER_HANDLER = 3;
-
-interface Wait {
-  jobsPath: string;
-  startedAt: number;
-}
-
-const currentWaits = new AsyncLocalStorage<Set<Wait>>();
-
-/** Records that the calling handler, if any, waits for the jobs at the path. The returned function ends the wait. */
-export function beginWait(jobsPath: string): () => void {
-  const waits = currentWaits.getStore();
-  const wait = { jobsPath, startedAt: performance.now() };
-  waits?.add(wait);
-  return () => waits?.delete(wait);
-}
 
 /** Warns once per job type about handlers that wait for a job which cannot start until they return. */
 export class DeadlockDetector {
@@ -35,16 +20,11 @@ export class DeadlockDetector {
     this.#services = services;
   }
 
-  /** Runs a job's handler, and observes what it waits for. */
-  async observe<T>(job: JobContext, handler: () => Promise<T>): Promise<T> {
-    const waits = new Set<Wait>();
+  /** Observes what a job's handler waits for, until the returned function is called. */
+  observe(job: JobContext, waits: Set<Wait>): () => void {
     this.#handlers.set(job, waits);
     this.#scheduleCheck();
-    try {
-      return await currentWaits.run(waits, handler);
-    } finally {
-      this.#handlers.delete(job);
-    }
+    return () => this.#handlers.delete(job);
   }
 
   #scheduleCheck(): void {

@@ -67,13 +67,8 @@ export class CallGuard {
 
   /** Runs the handler inside its middleware, and rejects as soon as it is interrupted. */
   runHandler(handler: () => unknown): Promise<unknown> {
-    const observe = (error?: unknown) => {
+    return this.#untilInterrupted(handler, (error) => {
       if ((this.#isInterrupted || this.#lease.isSuspended) && !isInterruption(error)) this.#onCaught();
-    };
-    return this.#untilInterrupted(() => {
-      const result = (async () => handler())();
-      result.then(() => observe(), observe).catch(() => {});
-      return result;
     });
   }
 
@@ -145,16 +140,30 @@ export class CallGuard {
     return this.#ending !== undefined && !(this.#ending.error instanceof Fail);
   }
 
-  async #untilInterrupted<T>(run: () => Promise<T>): Promise<T> {
+  // `onEnd` is called when `run` settles, with its error if it has one.
+  #untilInterrupted<T>(run: () => T | Promise<T>, onEnd?: (error?: unknown) => void): Promise<T> {
     const outer = this.#interrupt;
-    try {
-      return await new Promise<T>((resolve, reject) => {
-        this.#interrupt = reject;
-        run().then(resolve, reject);
-      });
-    } finally {
-      this.#interrupt = outer;
-    }
+    let isSettled = false;
+    const restore = () => {
+      if (!isSettled) this.#interrupt = outer;
+      isSettled = true;
+    };
+    return new Promise<T>((resolve, reject) => {
+      const interrupt = (error: unknown) => {
+        restore();
+        reject(error);
+      };
+      const onError = (error: unknown) => {
+        onEnd?.(error);
+        interrupt(error);
+      };
+      this.#interrupt = interrupt;
+      promiseOf(run).then((value) => {
+        onEnd?.();
+        restore();
+        resolve(value);
+      }, onError);
+    });
   }
 
   async #runAlone<T>(name: string, call: () => Promise<T>): Promise<T> {
@@ -196,6 +205,15 @@ export class CallGuard {
     }
 
     [this.#running, this.#thrown] = [name, name];
+  }
+}
+
+// As `async` would, but without wrapping the function's own promise.
+function promiseOf<T>(run: () => T | Promise<T>): Promise<T> {
+  try {
+    return Promise.resolve(run());
+  } catch (error) {
+    return Promise.reject(error);
   }
 }
 

@@ -2,8 +2,8 @@ import { Worker as Thread } from "node:worker_threads";
 import { PEM_END } from "../ca-file.js";
 import { SILENCE_MS } from "../endpoints.js";
 import { messageOf } from "../errors.js";
+import { HEADERS } from "../http.js";
 import { LOOKUP_OPTIONS } from "../lookup.js";
-import { HEADERS } from "../transport.js";
 import type { WireLease } from "../wire.js";
 import type { WorkerServices } from "./settings.js";
 
@@ -21,7 +21,8 @@ import { parentPort, workerData } from "node:worker_threads";
 const { ticks, sessionTtlMs, ownsProcess, headers, tokenFile, caFile, hosts } = workerData;
 let { urls, token, ca } = workerData;
 const [sessions, jobs] = [new Map(), new Map()];
-parentPort.on("message", ([kind, changes]) => {
+parentPort.on("message", (message) => {
+  const [kind, changes] = JSON.parse(message);
   const map = kind === "session" ? sessions : jobs;
   for (const [name, value] of changes) {
     if (value) map.set(name, value);
@@ -139,16 +140,20 @@ export class KeepAliveThread {
 
   /** Starts the keep-alives of a session, or changes the slots that they report. */
   keepSession(session: string, slots: number): void {
-    this.#thread.postMessage(["session", [[session, { slots }]]]);
+    this.#change("session", [[session, { slots }]]);
   }
 
   releaseSession(session: string): void {
-    this.#thread.postMessage(["session", [[session]]]);
+    this.#change("session", [[session]]);
   }
 
   /** While the event loop is blocked, the thread checks whether these jobs must stop. */
   watchJobs(jobs: readonly WireLease[]): void {
-    if (jobs.length > 0) this.#thread.postMessage(["job", jobs.map(({ lease, id }) => [lease, { id }])]);
+    if (jobs.length > 0)
+      this.#change(
+        "job",
+        jobs.map(({ lease, id }) => [lease, { id }]),
+      );
   }
 
   /**
@@ -157,11 +162,16 @@ export class KeepAliveThread {
    */
   releaseJob({ lease }: WireLease): void {
     if (this.#releasedJobs.push([lease]) > 1) return;
-    process.nextTick(() => this.#thread.postMessage(["job", this.#releasedJobs.splice(0)]));
+    process.nextTick(() => this.#change("job", this.#releasedJobs.splice(0)));
   }
 
   async stop(): Promise<void> {
     clearInterval(this.#ticker);
     await this.#thread.terminate();
+  }
+
+  // A name without a value is removed. JSON is several times faster than a structured clone.
+  #change(kind: "session" | "job", changes: [name: string, value?: object][]): void {
+    this.#thread.postMessage(JSON.stringify([kind, changes]));
   }
 }

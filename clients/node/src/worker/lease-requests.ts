@@ -13,10 +13,11 @@ const REPORT_MS = 5_000;
 
 /** What the requests need from their attempt. */
 export interface RequestingAttempt {
-  signal: AbortSignal;
+  /** Creates its signal on first use, which most attempts never need. */
+  controller: AbortController;
   abort(reason: StopReason): void;
   isWorkerStopping(): boolean;
-  flushOutput(): Promise<void>;
+  flushOutput(): Promise<void> | undefined;
 }
 
 /** Sends a handler's requests for its lease. Those that can suspend the job are sent one at a time, in order. */
@@ -28,7 +29,8 @@ export class LeaseRequests {
   readonly #path: string;
   readonly #attempt: RequestingAttempt;
   #saveNumber: number;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  #lastChange: Promise<unknown> | undefined;
+  #changes = 0;
   #isSuspending = false;
   #isSuspended = false;
 
@@ -46,7 +48,7 @@ export class LeaseRequests {
   }
 
   get signal(): AbortSignal {
-    return this.#attempt.signal;
+    return this.#attempt.controller.signal;
   }
 
   /** Whether a suspension has ended the lease, so that no ack is sent. */
@@ -70,20 +72,21 @@ export class LeaseRequests {
 
   /** Throws `Suspended` if the job has to wait, as the request asks or for capacity. */
   async saveStep({ step, ...request }: { step?: WireStep }): Promise<WireSaveResponse> {
-    const number = ++this.#saveNumber;
-    const body = async () => {
-      const value = step?.value && (await this.encoder.encodeText(step.value, this.key, `${this.jobId}/${step.name}`));
-      return { ...request, step: step && { ...step, value }, number };
+    const body = { ...request, step, number: ++this.#saveNumber };
+    const encode = async (step: WireStep, text: string) => {
+      const value = await this.encoder.encodeText(text, this.key, `${this.jobId}/${step.name}`);
+      return { ...body, step: { ...step, value } };
     };
-    const response = await this.#change<WireSaveResponse>("steps", body, ({ suspended }) => suspended);
+    const toBody = () => (step?.value && this.encoder.hasCodec ? encode(step, step.value) : body);
+    const response = await this.#change<WireSaveResponse>("steps", toBody, ({ suspended }) => suspended);
     if (response.cancelling) this.#attempt.abort("CANCELLED");
-    return this.encoder.decode(response, "value");
+    return response.step ? await this.encoder.decode(response, "value") : response;
   }
 
   /** Throws `Suspended` if the job has to wait for its children or for capacity. */
   runChildren(body: BodySource): Promise<WireChildrenResponse> {
     const endsLease = ({ state }: WireChildrenResponse) => state === "CHILDREN_SUSPENDED";
-    return this.#change("children", async () => body, endsLease);
+    return this.#change("children", () => body, endsLease);
   }
 
   /** Records in the job's history that its handler has caught an interruption. Tries once, and never throws. */
@@ -103,12 +106,18 @@ export class LeaseRequests {
     return this.encoder.tryDecode(dependencies, "result");
   }
 
-  #change<T>(resource: string, toBody: () => Promise<object>, endsLease: (response: T) => unknown): Promise<T> {
-    const sent = this.#lastChange.then(async () => {
-      const body = await toBody();
-      await this.#attempt.flushOutput();
-      this.#isSuspending = true;
+  #change<T>(resource: string, toBody: () => object, endsLease: (response: T) => unknown): Promise<T> {
+    const previous = this.#lastChange;
+    const send = async () => {
+      this.#changes++;
       try {
+        // The previous change reports its error to its own caller.
+        if (this.#changes > 1) await previous?.catch(() => {});
+        const given = toBody();
+        const body = given instanceof Promise ? await given : given;
+        const output = this.#attempt.flushOutput();
+        if (output) await output;
+        this.#isSuspending = true;
         const response = await this.#request<T>("POST", resource, body);
         if (!endsLease(response)) return response;
         this.#isSuspended = true;
@@ -116,16 +125,18 @@ export class LeaseRequests {
         throw new Suspended();
       } finally {
         this.#isSuspending = false;
+        this.#changes--;
       }
-    });
-    this.#lastChange = sent.catch(() => {});
+    };
+    const sent = send();
+    this.#lastChange = sent;
     return sent;
   }
 
   // Sends a request at least once, and retries it until the handler should stop.
   async #request<T>(method: string, resource: string, body?: object): Promise<T> {
     if (this.#isSuspended) throw new Suspended();
-    const { signal } = this.#attempt;
+    const { signal } = this;
     for (;;) {
       const options = signal.aborted
         ? { body, deadline: Deadline.forRetries(0) }
@@ -143,6 +154,6 @@ export class LeaseRequests {
   // Returns the error to throw. The signal is not aborted if the handler has already returned.
   #stop(reason: StopReason): unknown {
     this.#attempt.abort(reason);
-    return this.#attempt.signal.reason ?? new JobAbortedError(reason);
+    return this.signal.reason ?? new JobAbortedError(reason);
   }
 }

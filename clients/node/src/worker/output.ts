@@ -17,7 +17,7 @@ export class JobOutput {
   #stored = 0;
   #isClosed = false;
   #timer: NodeJS.Timeout | undefined;
-  #sending = Promise.resolve();
+  #sending: Promise<void> | undefined;
 
   constructor(services: WorkerServices, job: WireLease) {
     this.#services = services;
@@ -36,15 +36,16 @@ export class JobOutput {
   }
 
   /** Sends the remaining output, and ignores later writes. Never throws. */
-  close(): Promise<void> {
+  close(): Promise<void> | undefined {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     return this.flush();
   }
 
-  /** Sends the output so far. Never throws. */
-  flush(): Promise<void> {
-    this.#sending = this.#sending
+  /** Sends the output so far. Never throws, and returns undefined if there is none. */
+  flush(): Promise<void> | undefined {
+    if (this.#length === 0) return undefined;
+    this.#sending = (this.#sending ?? Promise.resolve())
       .then(() => this.#send())
       .catch((error) => {
         this.#services.logger.warn(`The output of job '${this.#job.id}' was not stored: ${messageOf(error)}`);
