@@ -163,23 +163,40 @@ class Request:
     path: str
     body: dict[str, Any]
     authorization: str
+    call_id: str = "0"
+    is_shared: bool = False
 
     def count_acks(self, kind: str) -> int:
         """Counts the acks of a kind, such as "success", whether they share the request or not."""
         return sum(kind in ack for ack in self.body.get("acks", [self.body]))
 
 
-Fault = Literal["lose request", "lose response", "cut stream", "too large"] | SchedError | dict[str, Any]
+Fault = Literal["lose request", "lose response", "cut stream", "too large", "not found"] | SchedError | dict[str, Any]
 """A dictionary is the response, in place of the node's."""
 
 
+# What the client makes of the proxy's own responses.
+_PROXY_ERRORS = {
+    404: {"code": 2, "message": "HTTP 404"},
+    413: {"code": 8, "reason": "MESSAGE_TOO_LARGE", "message": "HTTP 413"},
+    503: {"code": 14, "message": "HTTP 503"},
+    504: {"code": 14, "message": "HTTP 504"},
+}
+
+
 class Proxy:
-    """Forwards requests to the node, records them, and injects faults."""
+    """Forwards requests to the node, records them, and injects faults.
+
+    The calls of a multicall count as requests of their own, unless ``unpacks_multicalls`` is false.
+    """
 
     def __init__(self, target: str, tls: ssl.SSLContext | None = None) -> None:
         self.requests: list[Request] = []
         self.fault: Callable[[Request], Fault | None] = lambda _: None
         self.headers: dict[str, str] = {}
+        self.unpacks_multicalls = True
+        self.hold: Callable[[Request], Awaitable[object] | None] = lambda _: None
+        """Returns what a request must wait for before it is forwarded."""
         self._target = target
         self._tls = tls
 
@@ -203,22 +220,52 @@ class Proxy:
         self.fault = lambda request: remaining.pop() if remaining and matches(request) else None
 
     async def _forward(self, incoming: web.Request) -> web.StreamResponse:
-        data = await incoming.read()
-        request = Request(incoming.path, json.loads(data or "{}"), incoming.headers.get("authorization", ""))
+        data, headers = await incoming.read(), incoming.headers
+        body = json.loads(data or "{}")
+        if incoming.path == "/v1/multicall" and self.unpacks_multicalls:
+            return await self._unpack(incoming, body["calls"])
+        request = Request(incoming.path, body, headers.get("authorization", ""), headers.get("sched-call", "0"))
+        return await self._respond(incoming, request, incoming.method, incoming.raw_path, data)
+
+    async def _unpack(self, incoming: web.Request, calls: list[dict[str, Any]]) -> web.StreamResponse:
+        stream = web.StreamResponse(headers=self.headers)
+        await stream.prepare(incoming)
+
+        async def forward(index: int, call: dict[str, Any]) -> None:
+            method, target = call["method"].split(" ")
+            path, authorization = URL(target, encoded=True).path, incoming.headers.get("authorization", "")
+            request = Request(path, call.get("request", {}), authorization, call.get("number", "0"), is_shared=True)
+            data = json.dumps(call["request"]).encode() if "request" in call else b""
+            response = await self._respond(incoming, request, method, target, data)
+            assert isinstance(response, web.Response)
+            content = _PROXY_ERRORS.get(response.status) if response.content_type == "text/plain" else None
+            result = {"response" if response.status == 200 else "error": content or json.loads(response.text or "")}
+            await stream.write(f"data: {json.dumps({'results': [{'index': index, **result}]})}\n\n".encode())
+
+        await asyncio.gather(*(forward(index, call) for index, call in enumerate(calls)))
+        return stream
+
+    async def _respond(
+        self, incoming: web.Request, request: Request, method: str, path: str, data: bytes
+    ) -> web.StreamResponse:
         self.requests.append(request)
+        await resolve(self.hold(request))
         if (fault := self.fault(request)) == "lose request":
-            return web.Response(status=503)
+            return web.Response(status=503, text="")
         if fault == "too large":
             return web.Response(status=413, text="<html>")
+        if fault == "not found":
+            return web.Response(status=404, text="<html>")
         if isinstance(fault, dict):
             return web.json_response(fault)
         if isinstance(fault, SchedError):
             return web.json_response({"code": fault.code, "reason": fault.reason, "message": str(fault)}, status=400)
-        target = URL(self._target + incoming.raw_path, encoded=True)
-        headers = {"sched-call": incoming.headers.get("sched-call", "0")}
-        async with self._session.request(incoming.method, target, data=data or None, headers=headers) as response:
+        target, headers = URL(self._target + path, encoded=True), {"sched-call": request.call_id}
+        async with self._session.request(method, target, data=data or None, headers=headers) as response:
             if fault == "lose response":
-                return web.Response(status=504)
+                if request.path == "/v1/multicall":
+                    await response.read()  # Its calls have then been applied.
+                return web.Response(status=504, text="")
             if response.content_type != "text/event-stream":
                 return web.Response(status=response.status, body=await response.read(), headers=self.headers)
             stream = web.StreamResponse()

@@ -93,7 +93,7 @@ async def test_the_only_node_that_is_up_is_soon_reached(sched: AsyncSched, url: 
 
 
 @pytest.mark.parametrize("endpoints", [1, 2])
-async def test_a_watch_that_is_cancelled_as_its_response_arrives_closes_the_stream(
+async def test_a_watch_that_is_cancelled_closes_the_stream(
     sched: AsyncSched, url: str, name: str, endpoints: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await sched.submit("t", id=name, delay="1h")
@@ -103,13 +103,14 @@ async def test_a_watch_that_is_cancelled_as_its_response_arrives_closes_the_stre
     async def is_closed_after_cancellation() -> bool:
         responses: list[ClientResponse] = []
 
-        async def open_and_cancel(*arguments: Any) -> ClientResponse:
+        async def open_and_record(*arguments: Any) -> ClientResponse:
             responses.append(await open_stream(*arguments))
-            watch.cancel()
             return responses[0]
 
-        monkeypatch.setattr(transport, "_open", open_and_cancel)
-        watch = asyncio.ensure_future(anext(transport.events(f"/v1/jobs/{name}:watch")))
+        monkeypatch.setattr(transport, "_open", open_and_record)
+        await anext(events := transport.events(f"/v1/jobs/{name}:watch"))
+        watch = asyncio.ensure_future(anext(events))
+        asyncio.get_running_loop().call_soon(watch.cancel)
         with pytest.raises(asyncio.CancelledError):
             await watch
         return responses[0].closed

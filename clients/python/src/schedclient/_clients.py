@@ -315,7 +315,7 @@ class Sched(_Client, ScheduleMethods):
 
     def call(self, method: str, path: str, body: object = None) -> dict[str, Any]:
         """Sends any request in docs/reference/http-routes.md. Idempotent requests are retried."""
-        return _io.block_on(self._core.transport.call(method, path, body))
+        return _io.block_on(self._core.transport.call(method, path, body, is_alone=True))
 
     def _handle(self, id: JobRef) -> JobHandle[Any]:
         return JobHandle(self._core, {"id": job_id(id)}, UNTYPED)
@@ -432,7 +432,7 @@ class AsyncSched(_Client, AsyncScheduleMethods):
 
     async def call(self, method: str, path: str, body: object = None) -> dict[str, Any]:
         """Sends any request in docs/reference/http-routes.md. Idempotent requests are retried."""
-        return await _io.run(self._core.transport.call(method, path, body))
+        return await _io.run(self._core.transport.call(method, path, body, is_alone=True))
 
     def _handle(self, id: JobRef) -> AsyncJobHandle[Any]:
         return AsyncJobHandle(self._core, {"id": job_id(id)}, UNTYPED)

@@ -23,7 +23,7 @@ from ._codec import (
 from ._contract import MAX_CONTINUATIONS
 from ._durations import Duration, to_seconds
 from ._encoder import Encoder
-from ._errors import SchedError, SubmitManyError
+from ._errors import SchedError, SubmitManyError, copy_of
 from ._models import BatchInfo, JobInfo, Json
 from ._names import job_type_of
 from ._options import CONTINUATIONS, IMPLICIT_QUEUE, JobOptions, PreparedJob, check_options, fields_of, merge_options
@@ -310,8 +310,7 @@ def _check_content_type(job: PreparedJob[Any], content_type: str) -> None:
 
 def _accepted(outcome: Outcome) -> Json:
     if isinstance(outcome, SchedError):
-        # Callers that shared a request share its error, so each raises a copy.
-        raise SchedError(str(outcome), outcome.reason, outcome.metadata, outcome.code) from outcome.__cause__
+        raise copy_of(outcome)
     return outcome
 
 

@@ -177,3 +177,16 @@ def _time_until(end: datetime) -> timedelta:
 
 def error_from_json(error: Mapping[str, Any]) -> SchedError:
     return SchedError(error["message"], error.get("reason", ""), error.get("metadata"), error.get("code", UNKNOWN))
+
+
+def not_responding(node: object, cause: BaseException) -> SchedError:
+    error = SchedError(f"{node} is not responding: {str(cause) or 'timeout'}.", code=UNAVAILABLE)
+    error.__cause__ = cause
+    return error
+
+
+def copy_of(error: SchedError) -> SchedError:
+    """Callers that shared a request share its error. Each raises a copy, which gets its own traceback."""
+    copy = SchedError(str(error), error.reason, error.metadata, error.code)
+    copy.__cause__ = error.__cause__
+    return copy

@@ -7,6 +7,7 @@ worker's heartbeats do not depend on the application's event loop. Handlers neve
 import _thread
 import asyncio
 import atexit
+import contextlib
 import contextvars
 import ctypes
 import os
@@ -15,15 +16,19 @@ import threading
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Coroutine, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import AbstractContextManager
-from typing import Any, TypeVar
+from typing import Any, Generic, TypeVar
 
 import aiohttp
 
 from ._greenlets import GreenletLoop, new_event_loop, patcher, result_of
+from ._inbox import Inbox
 
 T = TypeVar("T")
 
-# Limits the length of one line of a server-sent event.
+# What a caller waits for, in a coroutine or in a thread.
+CallerFuture = asyncio.Future[T] | Future[T]
+
+# Reading pauses while a response has this much unread data.
 _READ_BUFFER_BYTES = 1 << 20
 
 
@@ -51,13 +56,18 @@ class _Resolver(ThreadPoolExecutor):
         return future
 
 
+_Outcome = tuple[asyncio.Future[Any], Any, BaseException | None]
+
+
 class IoThread:
     """An event loop in a native thread, or in a greenlet if ``threading`` is monkey-patched."""
 
     def __init__(self) -> None:
         self.loop = new_event_loop()
         self.loop.set_default_executor(_Resolver())
+        self.inbox = Inbox(self.loop)
         self._session: aiohttp.ClientSession | None = None
+        self._outcomes: dict[asyncio.AbstractEventLoop, list[_Outcome]] = {}
 
     @property
     def session(self) -> aiohttp.ClientSession:
@@ -87,14 +97,65 @@ class IoThread:
         # An empty context keeps the caller's trace and job out of requests that it shares with other callers.
         return contextvars.Context().run(asyncio.run_coroutine_threadsafe, coroutine, self.loop)
 
+    def settle(self, future: CallerFuture[Any], result: object, error: BaseException | None = None) -> None:
+        """Passes a result or an exception to a caller, unless it has left. Use it only on this thread."""
+        if isinstance(future, Future):
+            if future.set_running_or_notify_cancel():
+                future.set_result(result) if error is None else future.set_exception(error)
+            return
+
+        # Waking another thread is expensive, so each event loop is woken only once for a burst of outcomes.
+        if not self._outcomes:
+            self.loop.call_soon(self._send_outcomes)
+        self._outcomes.setdefault(future.get_loop(), []).append((future, result, error))
+
     async def close_session(self) -> None:
         if self._session is not None:
             await self._session.close()
+
+    def _send_outcomes(self) -> None:
+        while self._outcomes:
+            loop, outcomes = self._outcomes.popitem()
+            with contextlib.suppress(RuntimeError):  # The caller's event loop is closed.
+                loop.call_soon_threadsafe(_set_outcomes, outcomes)
 
     def _run(self) -> None:
         # The requests on this thread keep their connection pool if the process is monkey-patched later.
         _threads[os.getpid(), threading.get_native_id()] = self
         self.loop.run_forever()
+
+
+def _set_outcomes(outcomes: list[_Outcome]) -> None:
+    for future, result, error in outcomes:
+        if not future.done():
+            future.set_result(result) if error is None else future.set_exception(error)
+
+
+class _Handoff(Generic[T]):
+    """Runs a coroutine on the I/O thread for a caller. ``run_coroutine_threadsafe`` would wake both sides each time."""
+
+    __slots__ = ("_coroutine", "_future", "_io", "_task")
+
+    def __init__(self, coroutine: Coroutine[Any, Any, T], future: CallerFuture[T]) -> None:
+        self._io = io_thread()
+        self._coroutine = coroutine
+        self._future = future
+        self._task: asyncio.Task[T] | None = None
+
+    def start(self) -> None:
+        self._io.inbox.post(self._create_task)
+
+    def cancel(self) -> None:
+        self._future.cancel()
+        self._io.inbox.post(lambda: self._task and self._task.cancel())
+
+    def _create_task(self) -> None:
+        self._task = self._io.loop.create_task(self._coroutine)
+        self._task.add_done_callback(self._finish)
+
+    def _finish(self, task: asyncio.Task[T]) -> None:
+        error = asyncio.CancelledError() if task.cancelled() else task.exception()
+        self._io.settle(self._future, task.result() if error is None else None, error)
 
 
 _threads: dict[tuple[int, int | None], IoThread] = {}
@@ -131,16 +192,25 @@ def block_on(coroutine: Coroutine[Any, Any, T]) -> T:
     except RuntimeError:
         coroutine.close()
         raise
-    future = io_thread().start(coroutine)
+    handoff = _Handoff(coroutine, future := Future[T]())
     try:
+        handoff.start()
         return result_of(future)
     finally:
-        future.cancel()
+        if not future.done():
+            handoff.cancel()
 
 
 async def run(coroutine: Coroutine[Any, Any, T]) -> T:
     """Runs a coroutine on the I/O thread. Cancelling the caller cancels it."""
-    return await asyncio.wrap_future(io_thread().start(coroutine))
+    future: asyncio.Future[T] = asyncio.get_running_loop().create_future()
+    handoff = _Handoff(coroutine, future)
+    try:
+        handoff.start()
+        return await future
+    except asyncio.CancelledError:
+        handoff.cancel()
+        raise
 
 
 def block_on_each(items: AsyncGenerator[T, None], scope: Callable[[], AbstractContextManager[None]]) -> Iterator[T]:

@@ -2,12 +2,11 @@
 
 import asyncio
 import concurrent.futures
-import contextlib
 import contextvars
 import functools
 import time
-from collections import defaultdict, deque
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections import deque
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -25,9 +24,9 @@ from ._errors import (
     error_from_json,
 )
 from ._greenlets import result_of
-from ._io import IoThread, check_can_block
+from ._io import CallerFuture, IoThread, check_can_block
 from ._models import Json
-from ._splitting import MAX_ITEM_BYTES_PER_REQUEST, body_of
+from ._splitting import body_of, count_that_fits
 from ._transport import Transport, back_off, new_call_id
 
 # A lone job is sent immediately. Jobs that arrive while this many requests are in flight share the next request.
@@ -49,7 +48,7 @@ class Links(NamedTuple):
 @dataclass(slots=True)
 class _Submission:
     job: bytes
-    future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]
+    future: CallerFuture[Outcome]
     deadline: float
     links: Links | None = None
     is_settled: bool = False
@@ -143,7 +142,7 @@ class Submitter:
             outcomes += await call.send(request, self._send)
         return outcomes
 
-    def _enqueue(self, job: bytes, future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]) -> None:
+    def _enqueue(self, job: bytes, future: CallerFuture[Outcome]) -> None:
         self._waiting.append(_Submission(job, future, time.monotonic() + self._transport.timeout))
         if not self._will_dispatch:
             try:
@@ -174,7 +173,7 @@ class Submitter:
 
     async def _complete(self, chunk: list[_Submission]) -> None:
         timers = [
-            self.io.loop.call_later(each.deadline - time.monotonic(), _expire, each)
+            self.io.loop.call_later(each.deadline - time.monotonic(), self._deliver, each, _unconfirmed())
             for each in chunk
             if each.deadline < chunk[-1].deadline - DEADLINE_TOLERANCE_SECONDS
         ]
@@ -184,7 +183,13 @@ class Submitter:
             outcomes = [SchedError(f"The submission failed unexpectedly: {error!r}")] * len(chunk)
         for timer in timers:
             timer.cancel()
-        _deliver(zip(chunk, outcomes, strict=True))
+        for job, outcome in zip(chunk, outcomes, strict=True):
+            self._deliver(job, outcome)
+
+    def _deliver(self, job: _Submission, outcome: Outcome) -> None:
+        if not job.is_settled:
+            job.is_settled = True
+            self.io.settle(job.future, outcome)
 
     async def _send(self, jobs: Sequence[_Submission]) -> list[Outcome]:
         """Returns each job's outcome. Jobs with transient errors are resent until the deadline.
@@ -218,6 +223,7 @@ class Submitter:
                 body,
                 timeout=deadline - time.monotonic(),
                 call_id=call_id,
+                is_alone=True,
                 may_retry=lambda: not any(each.is_abandoned for each in jobs),
             )
         except SchedError as error:
@@ -234,11 +240,9 @@ class Submitter:
         ]
 
         # A caller must not wait, and perhaps time out, while other jobs of its request are retried.
-        _deliver(
-            (job, outcome)
-            for job, outcome in zip(jobs, outcomes, strict=True)
-            if job.links is None and not (isinstance(outcome, SchedError) and outcome.transient)
-        )
+        for job, outcome in zip(jobs, outcomes, strict=True):
+            if job.links is None and not (isinstance(outcome, SchedError) and outcome.transient):
+                self._deliver(job, outcome)
         return outcomes
 
 
@@ -271,42 +275,5 @@ def _fail_dependents(jobs: Sequence[_Submission], outcomes: list[Outcome]) -> No
             call.record(job, outcome)
 
 
-def count_that_fits(sizes: Sequence[int], max_bytes: int = MAX_ITEM_BYTES_PER_REQUEST) -> int:
-    total = 0
-    for count, size in enumerate(sizes):
-        total += size + len(",")
-        if total > max_bytes:
-            return max(count, 1)
-    return len(sizes)
-
-
-def _expire(submission: _Submission) -> None:
-    _deliver([(submission, _unconfirmed())])
-
-
 def _unconfirmed() -> SchedError:
     return SchedError("No node has confirmed the submission within the timeout.", code=UNAVAILABLE)
-
-
-def _deliver(outcomes: Iterable[tuple[_Submission, Outcome]]) -> None:
-    # Waking another thread is expensive, so each event loop is woken only once.
-    by_loop: defaultdict[asyncio.AbstractEventLoop, list[tuple[asyncio.Future[Outcome], Outcome]]]
-    by_loop = defaultdict(list)
-    for each, outcome in outcomes:
-        if each.is_settled:
-            continue
-        each.is_settled = True
-        if isinstance(each.future, concurrent.futures.Future):
-            if each.future.set_running_or_notify_cancel():
-                each.future.set_result(outcome)
-        else:
-            by_loop[each.future.get_loop()].append((each.future, outcome))
-    for loop, results in by_loop.items():
-        with contextlib.suppress(RuntimeError):  # The caller's event loop is closed.
-            loop.call_soon_threadsafe(_set_results, results)
-
-
-def _set_results(results: list[tuple[asyncio.Future[Outcome], Outcome]]) -> None:
-    for future, outcome in results:
-        if not future.done():
-            future.set_result(outcome)

@@ -2,19 +2,19 @@
 
 import asyncio
 import contextlib
+import functools
 import json
 import math
 import os
 import random
 import re
-import secrets
 import ssl
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, ClassVar, NamedTuple, TypeVar
-from urllib.parse import quote, urlencode, urlsplit
+from urllib.parse import quote, urlsplit
 
 import aiohttp
 from yarl import URL
@@ -22,9 +22,19 @@ from yarl import URL
 from ._codec import encode_request
 from ._contract import NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS
 from ._credentials import Credentials
-from ._errors import RESOURCE_EXHAUSTED, UNAUTHENTICATED, UNAVAILABLE, UNKNOWN, SchedError, error_from_json
+from ._errors import (
+    RESOURCE_EXHAUSTED,
+    UNAUTHENTICATED,
+    UNAVAILABLE,
+    UNKNOWN,
+    SchedError,
+    error_from_json,
+    not_responding,
+)
+from ._events import EventParser
 from ._io import io_thread
 from ._models import Json
+from ._multicall import Call, MulticallRejected, Multiplexer
 from ._paths import proxy_safe
 from ._scalars import redact
 from ._splitting import MAX_RESETS, may_be_size_reset
@@ -55,6 +65,8 @@ BYPASS_SECONDS = 3.0
 
 _CLUSTER_ID = "sched-cluster-id"
 
+_NON_IDEMPOTENT = re.compile("|".join(NON_IDEMPOTENT_ROUTES))
+
 _NETWORK_ERRORS = (aiohttp.ClientError, OSError)
 
 # As in gRPC, these statuses mean UNAVAILABLE if they come from a proxy.
@@ -69,7 +81,7 @@ def segment(name: str) -> str:
 
 
 def new_call_id() -> str:
-    return str(secrets.randbits(62))
+    return str(int.from_bytes(os.urandom(8)) >> 2)
 
 
 async def back_off(failures: int, deadline: float = math.inf, nodes: int = 1) -> bool:
@@ -90,6 +102,8 @@ class _Node:
     avoided_until: float = 0
     probe: asyncio.Task[bool] | None = None
     probed_at: float = 0
+    multiplexers: dict[asyncio.AbstractEventLoop, Multiplexer] = field(default_factory=dict)
+    """One for each I/O thread. A forked process has a new one, and must not send the calls of its parent."""
 
     def __str__(self) -> str:
         return redact(self.url)
@@ -145,6 +159,7 @@ class Transport:
         always_retry: bool = False,
         may_retry: Callable[[], bool] = lambda: True,
         prefers_leader: bool = False,
+        is_alone: bool = False,
     ) -> Json:
         """Sends a request. Transient failures are retried on the next node until the timeout.
 
@@ -156,6 +171,7 @@ class Transport:
             always_retry: Repeats the request after a lost response even if its route is not idempotent.
             may_retry: Is checked just before each retry.
             prefers_leader: Goes directly to a reachable leader even if its URL is not configured.
+            is_alone: Never shares a request with other calls. A long poll never does.
         """
         if stand_in := Transport.stand_in:
             return stand_in(self, method, path, body)
@@ -165,18 +181,16 @@ class Transport:
         data = body if body is None or isinstance(body, bytes) else encode_request(body)
 
         # All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
-        headers = self._headers() | {"sched-call": call_id or new_call_id()}
-        idempotent = always_retry or _is_idempotent(method, path)
+        call_id = "" if method == "GET" else call_id or new_call_id()
+        target = self._target_of(path)
         failures, resets, previous = 0, 0, None
         while True:
             may_bypass = prefers_leader and time.monotonic() < self._bypass_until
             node = (self._unlisted_leader if may_bypass else None) or self._node
-            seconds = min(RESPONSE_SECONDS, deadline - time.monotonic())
+            until = min(time.monotonic() + RESPONSE_SECONDS, deadline) + wait
+            call = Call(method, target, data, call_id, until, prefers_leader)
             try:
-                reading = self._read(node, method, path, data, headers)
-                response, response_headers = await self._while_alive(node, reading, seconds + wait)
-                self._record_success(node, response_headers, prefers_leader)
-                return response
+                return await (self._send_alone(node, call) if is_alone or wait else self._multiplexer(node).send(call))
             except SchedError as error:
                 # The load balancer that an unlisted leader bypasses may be what adds the API token.
                 if not (error.transient or (error.code == UNAUTHENTICATED and node not in self._nodes)):
@@ -184,7 +198,7 @@ class Transport:
                 self._fail_over(node)
                 if (resets := resets + may_be_size_reset(data, error)) == MAX_RESETS:
                     raise _too_large(node, "the connection was reset") from error
-                if not idempotent and not _was_not_applied(error):
+                if not (always_retry or _is_idempotent(method, path) or _was_not_applied(error)):
                     message = f"The change may have been applied. Check before you retry. {error}"
                     raise SchedError(message, error.reason, error.metadata, error.code) from error
                 if previous is not None and isinstance(error.__cause__, TimeoutError) and time.monotonic() >= deadline:
@@ -203,25 +217,13 @@ class Transport:
         if stand_in := Transport.stand_in:
             yield stand_in(self, "GET", path, None)
             return
-        node, headers = self._node, self._headers() | {"accept": "text/event-stream"}
-        stack = contextlib.AsyncExitStack()
-
-        # The stack closes the response even if the caller is cancelled before it has received it from this task.
-        async def open_stream() -> aiohttp.ClientResponse:
-            return await stack.enter_async_context(await self._open(node, "GET", path, None, headers))
-
+        node, headers, events = self._node, self._headers() | {"accept": "text/event-stream"}, EventParser()
         try:
-            async with stack:
-                response = await self._while_alive(node, open_stream(), RESPONSE_SECONDS)
-                event = b""
-                while line := await self._while_alive(node, response.content.readline(), STREAM_IDLE_SECONDS):
-                    field, _, value = line.partition(b":")
-                    if field == b"event":
-                        event = value.strip()
-                    elif field == b"data" and line.endswith(b"\n"):
-                        if event == b"error":
-                            raise error_from_json(json.loads(value))
-                        yield json.loads(value)
+            opening = self._open(node, "GET", self._target_of(path), None, headers)
+            async with await self._while_alive(node, opening, RESPONSE_SECONDS) as response:
+                while piece := await self._while_alive(node, response.content.readany(), STREAM_IDLE_SECONDS):
+                    for event in events.parse(piece):
+                        yield event
         except SchedError as error:
             if error.transient:
                 self._fail_over(node)
@@ -244,35 +246,52 @@ class Transport:
             if queue["name"] not in response.get("missing_queues", ()):
                 self._ordering_due[queue["name"]] = now + ORDERING_SECONDS
 
-    async def _read(
-        self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]
-    ) -> tuple[Json, Mapping[str, str]]:
-        async with await self._open(node, method, path, data, headers) as response:
-            try:
-                return json.loads(await response.read()), response.headers
-            except ValueError:
-                raise _unexpected_response(node, response.status) from None
+    def _target_of(self, path: str) -> str:
+        path = proxy_safe(path)
+        return f"{path}{'&' if '?' in path else '?'}namespace={segment(self.namespace)}" if self.namespace else path
+
+    def _multiplexer(self, node: _Node) -> Multiplexer:
+        if (multiplexer := node.multiplexers.get(loop := asyncio.get_running_loop())) is None:
+            alone, shared = functools.partial(self._send_alone, node), functools.partial(self._send_shared, node)
+            multiplexer = node.multiplexers[loop] = Multiplexer(str(node), alone, shared)
+        return multiplexer
+
+    async def _send_alone(self, node: _Node, call: Call) -> Json:
+        headers = self._headers() | ({"sched-call": call.call_id} if call.call_id else {})
+
+        async def read() -> Json:
+            async with await self._open(node, call.method, call.target, call.body, headers) as response:
+                try:
+                    content: Json = json.loads(await response.read())
+                except ValueError:
+                    raise _unexpected_response(node, response.status) from None
+            self._record_success(node, response.headers, call.prefers_leader)
+            return content
+
+        return await self._while_alive(node, read(), call.deadline - time.monotonic())
+
+    async def _send_shared(self, node: _Node, call: Call, deliver: Callable[[list[Json]], bool]) -> None:
+        async def read() -> None:
+            async with await self._request(node, call.method, call.target, call.body, self._headers()) as response:
+                if response.status != 200:
+                    error = await _error_of(node, response)
+                    raise MulticallRejected if 400 <= response.status < 500 and not error.transient else error
+                self._record_success(node, response.headers, call.prefers_leader)
+                events = EventParser()
+                while piece := await response.content.readany():
+                    if not all(deliver(event["results"]) for event in events.parse(piece)):
+                        return
+
+        await self._while_alive(node, read(), call.deadline - time.monotonic())
 
     async def _open(
-        self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]
+        self, node: _Node, method: str, target: str, data: bytes | None, headers: Mapping[str, str]
     ) -> aiohttp.ClientResponse:
-        path = proxy_safe(path)
-        if self.namespace:
-            path += ("&" if "?" in path else "?") + urlencode({"namespace": self.namespace})
-
-        response = await self._request(node, method, path, data, headers)
+        response = await self._request(node, method, target, data, headers)
         if response.status == 200:
             return response
         async with response:
-            if response.status == 413 and b'"reason"' not in await response.read():
-                raise _too_large(node, "HTTP 413")
-            try:
-                error = error_from_json(json.loads(await response.read()))
-            except (ValueError, KeyError, TypeError):
-                raise _unexpected_response(node, response.status) from None
-            if not error.reason and response.status in _UNAVAILABLE_STATUSES:
-                error.code = UNAVAILABLE
-            raise error
+            raise await _error_of(node, response)
 
     async def _request(
         self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]
@@ -301,22 +320,34 @@ class Transport:
 
     async def _while_alive(self, node: _Node, operation: Awaitable[T], timeout: float) -> T:
         """Waits for an operation, but gives up early on a node that is frozen while its connections stay open."""
-        task = asyncio.ensure_future(operation)
+        loop = asyncio.get_running_loop()
+
+        def start_watching() -> None:
+            nonlocal watch
+            watch = loop.create_task(self._expire_if_frozen(node, limit))
+
+        # Most operations end long before they need the task.
+        watch: asyncio.TimerHandle | asyncio.Task[None] = loop.call_later(SILENCE_SECONDS, start_watching)
         try:
-            async with asyncio.timeout(timeout):
-                while self._nodes != [node] and not (await asyncio.wait([task], timeout=SILENCE_SECONDS))[0]:
-                    if not await self._is_alive(node) and not task.done():
-                        raise TimeoutError
-                return await task
+            async with asyncio.timeout(timeout) as limit:
+                return await operation
         except aiohttp.ClientConnectorCertificateError as error:
             # Another node may have a valid certificate, so the error is transient.
             fix = "Set SCHED_CA_FILE to the output of 'schedctl cluster ca', and use a name that the certificate has."
             message = f"The certificate of {node} is not trusted: {error.certificate_error}. {fix}"
             raise SchedError(message, code=UNAVAILABLE) from error
         except _NETWORK_ERRORS as error:
-            raise SchedError(f"{node} is not responding: {str(error) or 'timeout'}.", code=UNAVAILABLE) from error
+            raise not_responding(node, error) from error
         finally:
-            task.cancel()
+            watch.cancel()
+
+    async def _expire_if_frozen(self, node: _Node, limit: asyncio.Timeout) -> None:
+        if self._nodes == [node]:
+            return
+        while await self._is_alive(node):  # noqa: ASYNC110
+            await asyncio.sleep(SILENCE_SECONDS)
+        if not limit.expired():
+            limit.reschedule(0)
 
     async def _is_alive(self, node: _Node) -> bool:
         # All waiting requests share one health check, unless it was started before a fork.
@@ -380,6 +411,19 @@ def _check_url(url: Any) -> str:
     return url.strip().rstrip("/")
 
 
+async def _error_of(node: _Node, response: aiohttp.ClientResponse) -> SchedError:
+    content = await response.read()
+    if response.status == 413 and b'"reason"' not in content:
+        return _too_large(node, "HTTP 413")
+    try:
+        error = error_from_json(json.loads(content))
+    except (ValueError, KeyError, TypeError):
+        return _unexpected_response(node, response.status)
+    if not error.reason and response.status in _UNAVAILABLE_STATUSES:
+        error.code = UNAVAILABLE
+    return error
+
+
 def _too_large(node: _Node, evidence: str) -> SchedError:
     message = f"The request is too large for {node} ({evidence}). Raise the proxy's size limit."
     return SchedError(message, "MESSAGE_TOO_LARGE", code=RESOURCE_EXHAUSTED)
@@ -395,8 +439,7 @@ def _may_create_queues(path: str) -> bool:
 
 
 def _is_idempotent(method: str, path: str) -> bool:
-    request = f"{method.upper()} {path.partition('?')[0]}"
-    return not any(re.fullmatch(route, request) for route in NON_IDEMPOTENT_ROUTES)
+    return not _NON_IDEMPOTENT.fullmatch(f"{method.upper()} {path.partition('?')[0]}")
 
 
 def _was_not_applied(error: SchedError) -> bool:

@@ -7,7 +7,7 @@ from collections import deque
 from .._codec import encode_request
 from .._contract import MAX_ACKS_PER_REQUEST
 from .._models import Json
-from .._submitter import count_that_fits
+from .._splitting import count_that_fits
 from .._transport import Transport
 
 # Further acks wait and share the next request, so requests grow with the load.
@@ -50,7 +50,13 @@ class AckBatcher:
         body = b'{"acks":[%b]}' % b",".join(encoded for encoded, _ in acks)
         try:
             response = await self._transport.call(
-                "POST", "/v1/leases:ack", body, timeout=TIMEOUT_SECONDS, may_retry=lambda: False, prefers_leader=True
+                "POST",
+                "/v1/leases:ack",
+                body,
+                timeout=TIMEOUT_SECONDS,
+                may_retry=lambda: False,
+                prefers_leader=True,
+                is_alone=True,
             )
             accepted = ["acked" in result for result in response["results"]]
         except Exception:  # No ack may be left waiting, and its own request reports the cause.

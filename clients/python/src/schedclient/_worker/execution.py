@@ -15,12 +15,12 @@ from .._core import Handler
 from .._encoder import ClientErrorText
 from .._errors import ChildFailed, ClientFail, Fail, RateLimited, ResultError, Snooze, UnreadablePayload
 from .._handles import AWAITED_PATHS
+from .._inbox import Inbox
 from .._models import Json
 from .._payload_codec import CodecError
 from .acks import ack_of_codec_error, limit_result
 from .context import CURRENT_JOB, JobContext, RunMiddleware
 from .exits import await_until_exit, call_until_exit
-from .inbox import Inbox
 from .lease import Lease
 from .loop_guard import protect_task
 from .middleware import await_on_loop, run_coroutine, run_function

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from typing import Any
 
 from .._core import Handler
+from .._inbox import Inbox
 from .._io import io_thread
 from .._models import Json
 from .context import RunMiddleware
 from .execution import Execution
-from .inbox import Inbox
 from .keep_alive import KeepAlive
 from .lease import Lease, StopReason
 from .loop_guard import guard_loop
@@ -45,7 +45,7 @@ class HandlerHost:
         self._owns_process = owns_process
         self._loop = asyncio.get_running_loop()
         self._loop_inbox = Inbox(self._loop)
-        self._io_inbox = Inbox(io_thread().loop)
+        self._io_inbox = io_thread().inbox
         DefaultExecutor.install(self._loop)
         guard_loop(self._loop)
         self._context = contextvars.copy_context()

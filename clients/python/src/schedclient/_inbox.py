@@ -1,6 +1,7 @@
 """Passes calls between the I/O thread, the application's event loop and the threads of handlers."""
 
 import asyncio
+import contextvars
 from collections import deque
 from collections.abc import Callable
 
@@ -20,8 +21,14 @@ class Inbox:
         """The call must not raise. Raises RuntimeError if the event loop is closed."""
         self._calls.append(call)
         if not self._will_run or self._loop.is_closed():
-            self._will_run = True
-            self._loop.call_soon_threadsafe(self._run)
+            try:
+                self._will_run = True
+
+                # An empty context keeps this caller's trace and job out of the calls and requests of other callers.
+                self._loop.call_soon_threadsafe(self._run, context=contextvars.Context())
+            except BaseException:  # A signal handler can raise anywhere, and no later call would run.
+                self._will_run = False
+                raise
 
     def _run(self) -> None:
         # The flag is cleared before the queue is read, so that no lock is needed to avoid a lost wakeup.
