@@ -15,8 +15,7 @@ from .._contract import MAX_JOBS_PER_REQUEST
 from .._errors import ChildFailed, ResultError, SchedError
 from .._models import ChildOutcome, Json, WaitTarget
 from .._options import PreparedJob
-from .._splitting import MAX_ITEM_BYTES_PER_REQUEST, body_of
-from .._submitter import count_that_fits
+from .._splitting import MAX_ITEM_BYTES_PER_REQUEST, body_of, count_that_fits
 from .group_identity import identity_of
 from .guard import CallGuard
 from .lease import Lease
@@ -102,7 +101,9 @@ class GroupRunner:
         if encoder.has_codec:
             salt = await encoder.salt_of_children(self._lease.id, key)
             self._identity = await asyncio.to_thread(identity_of, self._specs, salt)
-        response = await self._send({}, [])
+
+        # Ask first, so that the children of an existing group are not sent in vain.
+        response = await self._send({}, []) if self._lease.may_have_children else {"state": "CHILDREN_NEW"}
         if response.get("payloads_changed"):
             log.warning(
                 "Job %s passes other payloads to its group '%s' than an earlier attempt did. It gets the results of "
