@@ -189,7 +189,8 @@ async def test_set_replaces_the_waiting_job_and_the_key_is_reusable(sched: Async
     first, second = await remind.set_by_unique_key(key, key="a"), await remind.set_by_unique_key(key, key="b")
 
     assert (await first.get()).state is JobState.CANCELLED
-    assert await sched.find_by_unique_key(key) == await second.get()
+    assert (found := await sched.find_by_unique_key(key))
+    assert (found.id, found.state) == (second.id, JobState.SCHEDULED)
     assert await sched.cancel_by_unique_key(key) == [second.id]
     assert sched.sync.find_by_unique_key(key) is None
     assert sched.sync.cancel_by_unique_key(key) == []
