@@ -2,6 +2,7 @@
 
 import base64
 import functools
+import json
 import sys
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -12,7 +13,7 @@ import pydantic
 import pytest
 
 from schedclient import AsyncSched, JobHandle, JobState, ResultError, Sched, current_job
-from schedclient._codec import read_result
+from schedclient._codec import ValueCodec, encode_request, parse_response, read_result
 
 
 @dataclass
@@ -29,6 +30,24 @@ def test_a_result_that_is_nested_too_deeply_is_returned_as_text() -> None:
     nested = "[" * 100_000 + "]" * 100_000
 
     assert read_result({"id": "a", "result": nested}) == nested
+
+
+@pytest.mark.parametrize("text", ['"\\ud800"', "[" * 300 + "]" * 300, '[1e400,0.1,12345678901234567890123,"é"]'])
+def test_a_response_is_parsed_as_by_the_standard_library(text: str) -> None:
+    assert parse_response(text.encode()) == json.loads(text)
+
+
+@pytest.mark.parametrize("text", ['é"\\\n\0', "\ud800"])
+def test_a_long_payload_survives_its_request(text: str) -> None:
+    job = {"type": "t", "payload": text * 2_000, "headers": {"payload": "h"}}
+
+    assert json.loads(encode_request(job)) == job
+
+
+def test_equal_unions_keep_the_order_of_their_members() -> None:
+    values = [ValueCodec("The value", each).load("1") for each in (int | float, float | int)]
+
+    assert [type(each) for each in values] == [int, float]
 
 
 async def test_annotated_values_keep_their_types_and_are_plain_json(sched: AsyncSched, name: str) -> None:

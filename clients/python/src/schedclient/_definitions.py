@@ -49,8 +49,9 @@ class Definition(Generic[P, R, T]):
 
     def using(self, **options: Unpack[JobOptions]) -> Self:
         """Returns a copy with more options: ``thumbnail.using(delay="5m").submit("a.png")``."""
-        merged = merge_options(self._options, check_options(options, JobOptions))
-        return self.__class__(self._core, self._handler, self._function, merged)
+        copy = object.__new__(self.__class__)  # The constructor would copy the function's attributes again.
+        vars(copy).update(vars(self), _options=merge_options(self._options, check_options(options, JobOptions)))
+        return copy
 
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> PreparedJob[R]:
         """Returns a job with these arguments without submitting it, for a child, continuation, batch or schedule."""

@@ -8,7 +8,7 @@ docs/reference/clients.md#encoded-values.
 import base64
 import contextlib
 import re
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Literal
 
 from ._models import Json, parse_if_json
@@ -108,7 +108,7 @@ class Encoder:
 
         Without ``must_decode``, a field that cannot be decoded stays as it is, beside a ``codec_error``.
         """
-        for message, name, value in list(_find_encoded(response, fields)):
+        for message, name, value in _find_encoded(response, fields):
             try:
                 if name in fields:
                     _set_bytes(message, name, await self._decode(value))
@@ -139,19 +139,21 @@ class Encoder:
         return text.decode(errors="replace") or headline
 
 
-def _find_encoded(message: Any, fields: Sequence[str]) -> Iterator[tuple[Json, str, str]]:
+def _find_encoded(message: Any, fields: Sequence[str]) -> list[tuple[Json, str, str]]:
+    found: list[tuple[Json, str, str]] = []
     if isinstance(message, list):
         for item in message:
-            yield from _find_encoded(item, fields)
+            found += _find_encoded(item, fields)
     elif isinstance(message, dict):
         for name, value in message.items():
             if not isinstance(value, str):
-                if name not in _OPAQUE_FIELDS and isinstance(value, dict | list):
-                    yield from _find_encoded(value, () if name == "headers" else fields)
+                if value and name not in _OPAQUE_FIELDS:
+                    found += _find_encoded(value, () if name == "headers" else fields)
             elif (name in _ERROR_FIELDS and value.partition("\n")[0].endswith(_ENCODED_ERROR)) or (
                 name in fields and value.startswith(_PREFIX) and not message.get(f"{name}_truncated")
             ):
-                yield message, name, value
+                found.append((message, name, value))
+    return found
 
 
 def _set_bytes(message: Json, name: str, data: bytes) -> None:

@@ -1,8 +1,8 @@
 """Parses server-sent events."""
 
-import json
 from collections.abc import Iterator
 
+from ._codec import parse_response
 from ._errors import error_from_json
 from ._models import Json
 
@@ -24,6 +24,6 @@ class EventParser:
                 self._event = value.strip()
             elif field == b"data":
                 if self._event == b"error":
-                    raise error_from_json(json.loads(value))
-                yield json.loads(value)
+                    raise error_from_json(parse_response(value))
+                yield parse_response(value)
         self._partial_line.append(rest)

@@ -1,6 +1,7 @@
 """Snapshots of jobs and batches."""
 
 import base64
+import functools
 import json
 import re
 from collections.abc import Callable, Iterable, Mapping
@@ -291,6 +292,7 @@ def parse_time(text: str | None) -> datetime | None:
     return datetime.fromisoformat(text) if text else None
 
 
+@functools.lru_cache(maxsize=256)
 def parse_seconds(duration: str) -> float:
     """Converts a duration in a response, such as ``1m30s``, to seconds."""
     return sum(float(count) * _UNIT_SECONDS[unit] for count, unit in re.findall(r"([\d.]+)(ms|[smhd])", duration))

@@ -325,8 +325,9 @@ def check_options(options: Mapping[str, Any], schema: type, prefix: str = "") ->
     for name, value in checked.items():
         if check := _checks_of(schema).get(name):
             checked[name] = check(f"{prefix}{name}", value)
-        if conflict := next((other for other in _EXCLUDED.get(name, ()) if other in checked), None):
-            raise ValueError(f"'{prefix}{name}' and '{prefix}{conflict}' are mutually exclusive. Remove one.")
+        for other in _EXCLUDED.get(name, ()):
+            if other in checked:
+                raise ValueError(f"'{prefix}{name}' and '{prefix}{other}' are mutually exclusive. Remove one.")
     return checked
 
 
@@ -424,6 +425,8 @@ def _check_follow_up(name: str, value: object) -> object:
 
 
 def check_template(name: str, value: object) -> PreparedJob[Any] | str:
+    if isinstance(value, PreparedJob | str):  # The check for a protocol is slow.
+        return value
     job = value.prepare() if isinstance(value, Preparable) else value
     if not isinstance(job, PreparedJob | str):
         raise TypeError(f"'{name}' must be a job definition, the result of prepare(), or a type, not {show(value)}.")

@@ -19,7 +19,7 @@ from urllib.parse import quote, urlsplit
 import aiohttp
 from yarl import URL
 
-from ._codec import encode_request
+from ._codec import encode_request, parse_response
 from ._contract import NON_IDEMPOTENT_ROUTES, NOT_APPLIED_REASONS
 from ._credentials import Credentials
 from ._errors import (
@@ -262,7 +262,7 @@ class Transport:
         async def read() -> Json:
             async with await self._open(node, call.method, call.target, call.body, headers) as response:
                 try:
-                    content: Json = json.loads(await response.read())
+                    content: Json = parse_response(await response.read())
                 except ValueError:
                     raise _unexpected_response(node, response.status) from None
             self._record_success(node, response.headers, call.prefers_leader)
@@ -321,13 +321,14 @@ class Transport:
     async def _while_alive(self, node: _Node, operation: Awaitable[T], timeout: float) -> T:
         """Waits for an operation, but gives up early on a node that is frozen while its connections stay open."""
         loop = asyncio.get_running_loop()
+        watch: asyncio.TimerHandle | asyncio.Task[None]
 
         def start_watching() -> None:
             nonlocal watch
             watch = loop.create_task(self._expire_if_frozen(node, limit))
 
         # Most operations end long before they need the task.
-        watch: asyncio.TimerHandle | asyncio.Task[None] = loop.call_later(SILENCE_SECONDS, start_watching)
+        watch = loop.call_later(SILENCE_SECONDS, start_watching)
         try:
             async with asyncio.timeout(timeout) as limit:
                 return await operation

@@ -103,7 +103,7 @@ class GroupRunner:
             self._identity = await asyncio.to_thread(identity_of, self._specs, salt)
 
         # Ask first, so that the children of an existing group are not sent in vain.
-        response = await self._send({}, []) if self._lease.may_have_children else {"state": "CHILDREN_NEW"}
+        response: Json = await self._send({}, []) if self._lease.may_have_children else {"state": "CHILDREN_NEW"}
         if response.get("payloads_changed"):
             log.warning(
                 "Job %s passes other payloads to its group '%s' than an earlier attempt did. It gets the results of "

@@ -68,7 +68,7 @@ def _hash_of(column: list[_Cell], salt: bytes) -> bytes:
 
 def _values_of(payload: bytes) -> list[tuple[str, str, str]]:
     try:
-        values = _flatten(json.loads(payload.decode() or "null", parse_int=str, parse_float=_normalize), "", "")
+        values = _flatten(_DECODER.decode(payload.decode() or "null"), "", "")
 
         # Serializers can omit default values.
         return [each for each in values if each[2] not in ("", "0", "false")]
@@ -91,3 +91,6 @@ def _normalize(number: str) -> str:
     if (value := float(number)).is_integer() and abs(value) <= MAX_SAFE_INTEGER:
         return str(int(value))
     return struct.pack(">d", value).hex().upper()
+
+
+_DECODER = json.JSONDecoder(parse_int=str, parse_float=_normalize)
