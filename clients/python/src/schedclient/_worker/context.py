@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, S
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from contextvars import ContextVar
 from datetime import datetime
+from functools import cached_property
 from typing import Any, TypeVar, cast, overload
 
 from .. import _io
@@ -54,9 +55,13 @@ class JobContext:
         self.time_zone: str = job.get("time_zone", "")
         self._lease = lease
         self._guard = CallGuard(lease)
-        self._steps = StepRunner(lease, self._guard)
         self._has_lost_task = False  # Another job has cancelled a task that this job started.
         self._job = job
+
+    @cached_property
+    def _steps(self) -> StepRunner:
+        """Most jobs have no steps. The guard admits only one thread to the first step."""
+        return StepRunner(self._lease, self._guard)
 
     @property
     def aio(self) -> AsyncJobContext:

@@ -6,7 +6,7 @@ import contextvars
 import functools
 import inspect
 import traceback
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Sequence
 from typing import Any
 
 from .. import _tracing
@@ -50,6 +50,7 @@ class Execution:
         self._loop = loop
         self._task: asyncio.Task[Any] | None = None
         self._is_awaiting = False
+        self._task_ack: Json | None = None
 
     @property
     def is_on_loop(self) -> bool:
@@ -60,14 +61,11 @@ class Execution:
     def has_ended(self) -> bool:
         return self.ack.done() and self._calls.find_abandoned() is None
 
-    def start(self, threads: ThreadPool, loop_inbox: Inbox, io_inbox: Inbox, context: contextvars.Context) -> None:
-        def on_return(ack: Json | None) -> None:
-            io_inbox.post(functools.partial(self.ack.set_result, ack))
-
+    def start(self, threads: ThreadPool, loop_inbox: Inbox, context: contextvars.Context) -> None:
         if self._handler.is_coroutine:
-            loop_inbox.post(functools.partial(context.run, self._create_task, on_return))
+            loop_inbox.post(functools.partial(context.run, self._create_task))
         else:
-            threads.submit(functools.partial(context.run, self._run_function), on_return)
+            threads.submit(functools.partial(context.run, self._run_function), self._on_return)
 
     async def wait_until_ended(self, timeout: float | None = None) -> None:
         with contextlib.suppress(TimeoutError):
@@ -86,17 +84,24 @@ class Execution:
     def _set_from_thread(self, event: asyncio.Event, _: object) -> None:
         self._lease.loop.call_soon_threadsafe(event.set)
 
-    def _create_task(self, on_return: Callable[[Json | None], None]) -> None:
-        ack: Json | None = None
-
-        # A task that is cancelled during its last step discards its result, and the handler would then run again.
-        async def run() -> None:
-            nonlocal ack
-            ack = await self._run_coroutine()
-
-        self._task = self._loop.create_task(run(), name=f"job {self._lease.id}")
+    def _create_task(self) -> None:
+        self._task = self._loop.create_task(self._run_task(), name=f"job {self._lease.id}")
         protect_task(self._task, self.context)
-        self._task.add_done_callback(lambda _: on_return(ack))
+        self._task.add_done_callback(self._on_task_done)
+
+    async def _run_task(self) -> None:
+        # A task that is cancelled during its last step discards its result, and the handler would then run again.
+        self._task_ack = await self._run_coroutine()
+
+    def _on_task_done(self, _: object) -> None:
+        self._on_return(self._task_ack)
+
+    def _on_return(self, ack: Json | None) -> None:
+        self._lease.io.inbox.post(functools.partial(self._set_ack, ack))
+
+    def _set_ack(self, ack: Json | None) -> None:
+        self.ack.set_result(ack)
+        self._lease.wake()
 
     def _cancel_task(self) -> None:
         if self._task is not None and self._is_awaiting:
@@ -172,6 +177,8 @@ class Execution:
         guard.observe(error)
         error = guard.close(has_returned=False) or error
         if self._lease.is_suspended:
+            # The guard holds the exception, and its frames hold the guard. Collecting such cycles is slow.
+            error.__traceback__ = None
             return {"suspended": True}  # It is never sent.
         try:
             if failure := _find_child_failure(error):

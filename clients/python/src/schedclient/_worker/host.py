@@ -4,11 +4,9 @@ import asyncio
 import contextvars
 import time
 from collections.abc import Sequence
-from typing import Any
 
 from .._core import Handler
 from .._inbox import Inbox
-from .._io import io_thread
 from .._models import Json
 from .context import RunMiddleware
 from .execution import Execution
@@ -45,7 +43,6 @@ class HandlerHost:
         self._owns_process = owns_process
         self._loop = asyncio.get_running_loop()
         self._loop_inbox = Inbox(self._loop)
-        self._io_inbox = io_thread().inbox
         DefaultExecutor.install(self._loop)
         guard_loop(self._loop)
         self._context = contextvars.copy_context()
@@ -54,8 +51,8 @@ class HandlerHost:
     async def execute(self, handler: Handler, lease: Lease) -> Json | None:
         """Returns the handler's ack, or None if the lease did not allow it to start."""
         execution = Execution(handler, self._middleware, lease, self._loop)
-        execution.start(self.threads, self._loop_inbox, self._io_inbox, self._context.copy())
-        await _first_of(execution.ack, lease.stop_requested)
+        execution.start(self.threads, self._loop_inbox, self._context.copy())
+        await lease.wait()
         if not execution.ack.done():
             execution.cancel()
             await execution.wait_until_ended(self.settings.stop_grace)
@@ -136,16 +133,3 @@ class HandlerHost:
     def _exhaust(self) -> None:
         self.exhausted.set()
         self.stopping.set()
-
-
-def _first_of(*futures: asyncio.Future[Any]) -> asyncio.Future[None]:
-    """A cheaper ``asyncio.wait`` for futures that do not outlive the caller."""
-    first = futures[0].get_loop().create_future()
-
-    def finish(_: object) -> None:
-        if not first.done():
-            first.set_result(None)
-
-    for future in futures:
-        future.add_done_callback(finish)
-    return first

@@ -13,6 +13,7 @@ from functools import cached_property
 from .._codec import UNSTORED_RESULT
 from .._core import Core
 from .._errors import INVALID_ARGUMENT, JobCancelledError, SchedError, Suspended
+from .._io import io_thread
 from .._models import Json, Progress, parse_seconds
 from .._transport import back_off
 from .ack_batcher import AckBatcher
@@ -67,7 +68,6 @@ class Lease:
         self.output = bytearray()
         self.progress: Progress | None = None
         self.awaited_paths: list[str] = []
-        self.stop_requested: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.is_left_to_expire = False
         """If set, no ack is sent, so the attempt ends with the session, as if the worker had been killed."""
         self.is_suspended = False
@@ -80,7 +80,8 @@ class Lease:
         self._shutdown = shutdown
         self._transport = core.transport
         self._settings = settings
-        self.loop = asyncio.get_running_loop()
+        self.io = io_thread()
+        self.loop = self.io.loop
         self._path = f"/v1/leases/{self.name}"
         self._confirmed_at = requested_at
         self._heartbeat_failures = 0
@@ -88,8 +89,11 @@ class Lease:
         self._deadline = time.monotonic() + self._run_timeout if self._run_timeout else None
         self._has_report = False
         self._output_stored = 0
-        self._timers: list[asyncio.TimerHandle] = []
-        self._reporters: list[asyncio.Task[None]] = []
+        self._is_maintained = False
+        self._is_stop_announced = False
+        self._wakeup: asyncio.Future[None] | None = None
+        self._maintenance: tuple[asyncio.TimerHandle | asyncio.Task[None], ...] = ()
+        self._has_reporters = False
         if job.get("cancelling"):
             self.stop(StopReason.CANCELLED)
 
@@ -103,6 +107,8 @@ class Lease:
     def stopped(self) -> threading.Event:
         """Most jobs never need it. Unlike with ``cached_property``, all threads get the same event."""
         event: threading.Event = vars(self).setdefault("_stop_event", threading.Event())
+        if self.cancelled:
+            event.set()
         return event
 
     @property
@@ -118,11 +124,23 @@ class Lease:
     def stop(self, reason: StopReason) -> None:
         if self.stop_reason is None:
             self.stop_reason = reason
-            self.stopped.set()
+            if event := vars(self).get("_stop_event"):
+                event.set()
             if reason is StopReason.SUSPENDED:
-                self.loop.call_later(UNWIND_SECONDS, self._announce_stop)
+                self._maintenance += (self.loop.call_later(UNWIND_SECONDS, self._announce_stop),)
             else:
                 self.loop.call_soon_threadsafe(self._announce_stop)
+
+    def wait(self) -> asyncio.Future[None]:
+        """Completes at the next ``wake``, or when the handler must be stopped. It is cheaper than ``asyncio.wait``."""
+        self._wakeup = self.loop.create_future()
+        if self._is_stop_announced:
+            self.wake()
+        return self._wakeup
+
+    def wake(self) -> None:
+        if self._wakeup is not None and not self._wakeup.done():
+            self._wakeup.set_result(None)
 
     def stop_if_shutting_down(self) -> None:
         """It can be called from any thread."""
@@ -140,18 +158,21 @@ class Lease:
         return {"retry": f"{reason}: the handler was asked to stop. {detail}".rstrip()}
 
     def start_maintenance(self) -> None:
-        """Sends heartbeats and output, and enforces the run timeout, until ``stop_maintenance``."""
-        self._timers.append(self.loop.call_later(self._settings.heartbeat_interval, self._send_first_heartbeat))
+        """Sends reports, and enforces the run timeout, until ``stop_maintenance``."""
+        self._is_maintained = True
         if self._deadline is not None:
             left = self._deadline - time.monotonic()
-            self._timers.append(self.loop.call_later(left, self.stop, StopReason.RUN_TIMEOUT))
+            self._maintenance += (self.loop.call_later(left, self.stop, StopReason.RUN_TIMEOUT),)
+
+    def start_heartbeats(self) -> None:
+        """Sends a heartbeat now, and then regularly until ``stop_maintenance``."""
+        self._heartbeat_due.set()
+        self._start_reporters()
 
     def stop_maintenance(self) -> None:
-        for timer in self._timers:
-            timer.cancel()
-        for task in self._reporters:
-            task.cancel()
-        self._timers.clear()
+        for each in self._maintenance:
+            each.cancel()
+        self._is_maintained, self._maintenance = False, ()
 
     async def heartbeat(self) -> None:
         sent_at, body = time.monotonic(), {"heartbeat": True}
@@ -234,8 +255,8 @@ class Lease:
             self.loop.call_soon_threadsafe(self._report)
 
     def _announce_stop(self) -> None:
-        if not self.stop_requested.done():
-            self.stop_requested.set_result(None)
+        self._is_stop_announced = True
+        self.wake()
 
     def _stop_if_cancelling(self, response: Json) -> None:
         if response.get("cancelling"):
@@ -314,15 +335,12 @@ class Lease:
             self._heartbeat_due.set()
         self._start_reporters()
 
-    def _send_first_heartbeat(self) -> None:
-        self._heartbeat_due.set()
-        self._start_reporters()
-
     def _start_reporters(self) -> None:
         """Most jobs finish before they need these tasks, which cost more than the rest of a short job."""
-        if self._timers and not self._reporters:
+        if self._is_maintained and not self._has_reporters:
+            self._has_reporters = True
             heartbeats = self._send_heartbeats(self._settings.heartbeat_interval)
-            self._reporters = [asyncio.create_task(heartbeats), asyncio.create_task(self._stream_output())]
+            self._maintenance += (asyncio.create_task(heartbeats), asyncio.create_task(self._stream_output()))
 
     async def _send_heartbeats(self, interval: float) -> None:
         while True:

@@ -53,12 +53,7 @@ def guard_loop(loop: asyncio.AbstractEventLoop) -> None:
 
 def protect_task(task: asyncio.Task[Any], owner: JobContext | None = None) -> None:
     """Keeps other jobs, which find it with ``asyncio.all_tasks()``, from cancelling a handler's or a worker's task."""
-
-    def reject(job: JobContext) -> bool:
-        log.warning("Job %s has tried to cancel a task of another job or of the worker. The task continues.", job.id)
-        return False
-
-    _intercept_cancel(task, owner, reject)
+    task.cancel = _GuardedCancel(task, owner, is_protected=True)  # type: ignore[method-assign]
 
 
 def _guard_task_creation(create_task: Callable[..., asyncio.Task[Any]]) -> Callable[..., asyncio.Task[Any]]:
@@ -67,27 +62,34 @@ def _guard_task_creation(create_task: Callable[..., asyncio.Task[Any]]) -> Calla
     def guarded(*args: Any, **named: Any) -> asyncio.Task[Any]:
         task = create_task(*args, **named)
         if (owner := CURRENT_JOB.get(None)) is not None:
-
-            def record(_: JobContext) -> bool:
-                owner._has_lost_task = True
-                return True
-
-            _intercept_cancel(task, owner, record)
+            task.cancel = _GuardedCancel(task, owner, is_protected=False)  # type: ignore[method-assign]
         return task
 
     return guarded
 
 
-def _intercept_cancel(task: asyncio.Task[Any], owner: JobContext | None, allows: Callable[[JobContext], bool]) -> None:
-    reference = weakref.ref(task)  # A cycle would delay the report of an exception that is never retrieved.
+class _GuardedCancel:
+    """Replaces a task's ``cancel``. A cancellation by another job is rejected, or recorded for the task's owner."""
 
-    def cancel(msg: object = None) -> bool:
-        task, job = reference(), CURRENT_JOB.get(None)
-        if task is None or task.done() or not (job is None or job is owner or allows(job)):
+    __slots__ = ("_is_protected", "_owner", "_task")
+
+    def __init__(self, task: asyncio.Task[Any], owner: JobContext | None, *, is_protected: bool) -> None:
+        self._task = weakref.ref(task)  # A cycle would delay the report of an exception that is never retrieved.
+        self._owner = owner
+        self._is_protected = is_protected
+
+    def __call__(self, msg: object = None) -> bool:
+        task, job = self._task(), CURRENT_JOB.get(None)
+        if task is None or task.done():
             return False
+        if job is not None and job is not self._owner:
+            if self._is_protected:
+                message = "Job %s has tried to cancel a task of another job or of the worker. The task continues."
+                log.warning(message, job.id)
+                return False
+            if self._owner is not None:
+                self._owner._has_lost_task = True
         return type(task).cancel(task, msg)
-
-    task.cancel = cancel  # type: ignore[method-assign]
 
 
 def _guard_scheduler(schedule: Callable[..., Any], index: int) -> Callable[..., Any]:

@@ -5,7 +5,6 @@ import os
 import platform
 import time
 import uuid
-from typing import Any
 
 from .._contract import MAX_JOBS_PER_POLL
 from .._core import Core, Handler
@@ -70,7 +69,7 @@ class QueuePoller:
         self._host.keep_alive.keep(self._session, 0)
 
     async def _take_jobs(self) -> None:
-        has_skipped_jobs = False
+        loop, has_skipped_jobs = asyncio.get_running_loop(), False
         async with asyncio.TaskGroup() as jobs:
             while has_skipped_jobs or await self._wait_for_capacity():
                 requested_at, has_skipped_jobs = time.monotonic(), False
@@ -92,9 +91,16 @@ class QueuePoller:
                         )
                         self._leases[lease.name] = lease
                         jobs.create_task(self._supervise(lease))
+                if names := [job["lease"] for job in response["jobs"]]:
+                    # Most jobs finish sooner, so they share a timer that does not keep them in memory.
+                    loop.call_later(self._host.settings.heartbeat_interval, self._start_heartbeats, names)
                 if response.get("stop"):
                     log.info("An operator has drained this worker.")
                     self._host.stopping.set()
+
+    def _start_heartbeats(self, lease_names: list[str]) -> None:
+        for lease in filter(None, map(self._leases.get, lease_names)):
+            lease.start_heartbeats()
 
     async def _wait_for_capacity(self) -> bool:
         """Returns False if the worker is stopping. No job is leased while the event loop could not start it."""
@@ -155,8 +161,8 @@ class QueuePoller:
     async def _execute_with_codec(self, handler: Handler, lease: Lease) -> Json:
         try:
             decoding = asyncio.create_task(self._core.encoder.decode(lease.job, "payload", "parent_result"))
-            ends: list[asyncio.Future[Any]] = [decoding, lease.stop_requested]
-            await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
+            decoding.add_done_callback(lambda _: lease.wake())
+            await lease.wait()
             if decoding.cancel():
                 return lease.interrupted("It had not started.")
             decoding.result()
