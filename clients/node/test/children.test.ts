@@ -105,7 +105,7 @@ describe("children", { concurrency: 6 }, () => {
     const parts = '\0\0\0\x01t\0\0\0\x04"\xc3\xa9"\0\0\0\x01t\0\0\0\x01\xff\0\0\0\x01t\0\0\0\0';
     const hash = createHash("sha256").update(parts, "latin1").digest("base64");
     const sent = context.calls.map((call) => `${call.hash_base64} ${call.jobs.length}`);
-    assert.deepEqual(sent, [`${hash} 3`]);
+    assert.deepEqual(sent, [`${hash} 0`, `${hash} 3`]);
   });
 
   for (const { count, size, pages } of [
@@ -117,9 +117,9 @@ describe("children", { concurrency: 6 }, () => {
 
       assert.deepEqual(await submitGroup(t, context, Array(count).fill("x".repeat(size))), range(count));
 
-      const sent = context.calls.map((call) => [call.validate_only ?? false, call.jobs.length]);
+      const sent = context.calls.slice(1).map((call) => [call.validate_only ?? false, call.jobs.length]);
       assert.deepEqual(sent, [...pages.map((page) => [true, page]), ...pages.map((page) => [false, page])]);
-      assert.ok(context.calls[2].quota_bytes > count * size);
+      assert.ok(context.calls[3].quota_bytes > count * size);
     });
   }
 

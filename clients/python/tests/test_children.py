@@ -114,7 +114,7 @@ async def test_the_hash_covers_each_type_and_payload(proxy: Proxy, name: str) ->
 
     parts = b'\0\0\0\1t\0\0\0\4"\xc3\xa9"' + b"\0\0\0\1t\0\0\0\1\xff" + b"\0\0\0\1t\0\0\0\0"
     assert {base64.b64decode(each["hash_base64"]) for each in calls(proxy)} == {hashlib.sha256(parts).digest()}
-    assert [len(each["jobs"]) for each in calls(proxy)] == [3]
+    assert [len(each["jobs"]) for each in calls(proxy)] == [0, 3]
 
 
 @pytest.mark.parametrize(("count", "size", "pages"), [(1_001, 1, [1_000, 1]), (12, 50_000, [10, 2])])
@@ -126,9 +126,9 @@ async def test_a_large_group_is_validated_and_then_sent_in_pages(
     children = await submit_group(sched, name, [sched.prepare("t", "x" * size, delay="1h")] * count)
 
     assert len(children) == count
-    sent = [(each.get("validate_only", False), len(each["jobs"])) for each in calls(proxy)]
+    sent = [(each.get("validate_only", False), len(each["jobs"])) for each in calls(proxy)[1:]]
     assert sent == [(True, page) for page in pages] + [(False, page) for page in pages]
-    assert calls(proxy)[2]["quota_bytes"] > count * size
+    assert calls(proxy)[3]["quota_bytes"] > count * size
 
 
 async def test_a_page_that_a_proxy_rejects_is_halved(proxy: Proxy, name: str) -> None:

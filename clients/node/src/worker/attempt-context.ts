@@ -134,7 +134,7 @@ export class AttemptContext implements JobContext {
   async #runGroup(name: string, specs: WireChildSpec[], withOutcomes: boolean): Promise<never[]> {
     const { requests, guard, logger } = this.#parts;
     const group = new GroupRunner(requests, guard, logger, name, specs);
-    const outcomes = await group.outcomes(this.#job.has_saved === true);
+    const outcomes = await group.outcomes();
     if (outcomes.some(({ succeeded }) => !succeeded)) this.#steps.saved.askBeforeNextStep();
     return (withOutcomes ? outcomes : group.results()) as never[];
   }

@@ -45,13 +45,10 @@ export class GroupRunner {
     this.#specs = specs;
   }
 
-  /**
-   * Returns the outcomes if the group has finished. Otherwise it submits the missing children, and suspends. `mayExist`
-   * is false if no earlier attempt has saved anything.
-   */
-  async outcomes(mayExist: boolean): Promise<ChildOutcome[]> {
+  /** Returns the outcomes if the group has finished. Otherwise it submits the missing children, and suspends. */
+  async outcomes(): Promise<ChildOutcome[]> {
     const [name, count] = [this.#name, this.#specs.length];
-    await this.#submit(mayExist).catch((error) => {
+    await this.#submit().catch((error) => {
       if (hasReason(error, "CHILDREN_CHANGED")) this.#guard.waitForAnotherBuild(`${error.reason}: ${error.message}`);
       if (!hasReason(error, ...PERMANENT)) throw error;
       this.#guard.fail(`The group '${name}' was rejected with ${error.reason}. ${error.message}`);
@@ -74,12 +71,10 @@ export class GroupRunner {
     return outcomes.map((outcome) => outcome.result());
   }
 
-  async #submit(mayExist: boolean): Promise<void> {
+  async #submit(): Promise<void> {
     const { encoder, jobId, key } = this.#lease;
     this.#identity = identityOf(this.#name, this.#specs, await encoder.saltOfChildren(jobId, key));
-
-    // Ask first, so that the children of an existing group are not sent in vain.
-    let response: WireChildrenResponse = mayExist ? await this.#send({}, []) : { state: "CHILDREN_NEW" };
+    let response = await this.#send({}, []);
     if (response.payloads_changed) {
       this.#logger.warn(
         `Job '${this.#lease.jobId}' passes other payloads to its group '${this.#name}' than an earlier ` +

@@ -101,9 +101,7 @@ class GroupRunner:
         if encoder.has_codec:
             salt = await encoder.salt_of_children(self._lease.id, key)
             self._identity = await asyncio.to_thread(identity_of, self._specs, salt)
-
-        # Ask first, so that the children of an existing group are not sent in vain.
-        response: Json = await self._send({}, []) if self._lease.may_have_children else {"state": "CHILDREN_NEW"}
+        response = await self._send({}, [])
         if response.get("payloads_changed"):
             log.warning(
                 "Job %s passes other payloads to its group '%s' than an earlier attempt did. It gets the results of "

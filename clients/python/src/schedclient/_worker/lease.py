@@ -73,7 +73,6 @@ class Lease:
         self.is_suspended = False
         """If set, a suspension has ended the lease, so no ack is sent."""
         self.has_caught_interruption = False
-        self.may_have_children: bool = job.get("has_saved", False)
         self._may_be_suspended = False
         self._has_passed_proxy = False
         self._save_number = int(job.get("save_number", 0))
@@ -209,7 +208,6 @@ class Lease:
 
     async def run_children(self, body: bytes) -> Json:
         """Raises ``Suspended`` if the job has to wait for its children or for capacity."""
-        self.may_have_children = True
         async with self._change_lock:
             return await self._change("children", body, lambda response: response.get("state") == "CHILDREN_SUSPENDED")
 
