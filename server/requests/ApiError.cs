@@ -40,8 +40,7 @@ internal sealed record ApiError(
     public ApiError WithContext(string prefix, params (string Name, string Value)[] details) =>
         this with { Message = Sanitize(prefix + Message, MaxMessageChars), Details = [.. Details, .. details] };
 
-    public RpcException ToException() => new(
-        new Status(Code, Message), new Metadata { { ErrorTrailer.Name, ToTrailerBytes() } });
+    public RpcException ToException() => ErrorTrailer.ToException(ToItemError());
 
     /// <summary>The encoded status for the RPC's trailer.</summary>
     public byte[] ToTrailerBytes() => ErrorTrailer.Write(ToItemError());

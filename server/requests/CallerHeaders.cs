@@ -64,7 +64,7 @@ internal static class CallerHeaders
         return headers;
     }
 
-    /// <summary>Builds the gRPC headers of one of a multicall's calls: the client's name and the call's number.</summary>
+    /// <summary>Builds the gRPC headers of a call in a multicall: the client's name and the call's number.</summary>
     public static Metadata CreateGrpcHeaders(ServerCallContext multicall, long number)
     {
         Metadata headers = multicall.RequestHeaders.Get(ClientNameHeader) is { } name ? [name] : [];

@@ -38,6 +38,14 @@ public static class ErrorTrailer
         return status.ToByteArray();
     }
 
+    /// <summary>Returns the exception of a call that has failed with this error.</summary>
+    public static RpcException ToException(ItemError error)
+    {
+        ArgumentNullException.ThrowIfNull(error);
+        return new RpcException(
+            new Grpc.Core.Status((StatusCode)error.Code, error.Message), new Metadata { { Name, Write(error) } });
+    }
+
     /// <summary>Reads the trailer of a failed call. Returns null if the error did not come from a Sched node.</summary>
     public static ItemError? Read(RpcException error)
     {

@@ -195,6 +195,11 @@ public static class FieldRanges
         public static NumberRange IdsLength => new(1, 1_000);
     }
 
+    public static class MulticallRequest
+    {
+        public static NumberRange CallsLength => new(1, 256);
+    }
+
     public static class OpenBatchRequest
     {
         public static NumberRange NameLength => new(1, 100);
@@ -215,11 +220,6 @@ public static class FieldRanges
     {
         public static NumberRange NoteLength => new(0, 200);
         public static DurationRange Duration => new(1_000, 31_622_400_000);
-    }
-
-    public static class MulticallRequest
-    {
-        public static NumberRange CallsLength => new(1, 256);
     }
 
     public static class PollJobsRequest

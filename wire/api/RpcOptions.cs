@@ -12,7 +12,7 @@ public sealed class RpcOptions
 
     private RpcOptions(MethodDescriptor method)
     {
-        Method = method;
+        (Method, Path) = (method, PathOf(method));
         var options = method.GetOptions() ?? new MethodOptions();
         Access = options.GetExtension(AccessExtensions.Access)
             ?? throw new InvalidOperationException($"{method.FullName} does not declare its required role.");
@@ -26,6 +26,9 @@ public sealed class RpcOptions
 
     /// <summary>The RPC.</summary>
     public MethodDescriptor Method { get; }
+
+    /// <summary>The RPC's path: <c>/package.Service/Method</c>.</summary>
+    public string Path { get; }
 
     /// <summary>The role that the RPC requires.</summary>
     public Access Access { get; }

@@ -23,6 +23,8 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
 
     public long LeaderTerm { get; private set; } = -1;
 
+    public int BarrierCount { get; private set; }
+
     public long LastQuorumTimestamp => IsolatedAt ?? (LeaderTerm < 0 ? _quorumLostAt : time.GetTimestamp());
 
     /// <summary>If set, the timestamp since which no other member has responded to this node.</summary>
@@ -65,6 +67,7 @@ internal sealed class FakeLog(VirtualTime time, EngineHost host, Random random, 
 
     public async Task<long> ReadBarrierAsync(long term, CancellationToken token)
     {
+        BarrierCount++;
         await Task.Delay(Delay(), time, token);
         return term == LeaderTerm ? host.AppliedIndex : throw new NotLeaderException();
     }

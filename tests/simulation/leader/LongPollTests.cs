@@ -74,6 +74,20 @@ public sealed class LongPollTests : IDisposable
         Assert.Equal(1, _leader.Read(engine => engine.Runs.Find(running.Seq)!.Value.LostWorkerCount));
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void A_poll_confirms_the_leadership_only_before_it_redelivers_a_job(bool holdsJob, int barriers)
+    {
+        var running = StartJob(Hello);
+        var (before, delivered) = (_leader.Log.BarrierCount, -1);
+
+        _leader.Run(async () => delivered =
+            (await PollAsync(Hello with { HeldTokens = holdsJob ? [running.Token.Value] : [] }, Second)).Jobs.Count);
+
+        Assert.Equal((barriers, barriers), (delivered, _leader.Log.BarrierCount - before));
+    }
+
     [Fact]
     public void A_single_use_session_is_closed_only_after_its_last_ack()
     {

@@ -17,6 +17,8 @@ public sealed class WorkloadCoverageTests
                 "Work", "PollJobs", "AckLease", "AckLeases", "SaveState", "SaveStep", "RunChildren", "RenewSession",
                 "SendOutput",
             ]),
+        ("It only carries other calls. The clients of the process feed send their concurrent calls this way.",
+            ["Multicall"]),
         ("The SDK sends the workload's SubmitJobs calls with one job this way.", ["SubmitJob"]),
         ("It is a submission with LATEST, which the workload makes through SubmitJobs.", ["SetJobByUniqueKey"]),
         ("It shares its code and its commands with CancelByUniqueKey, which the workload calls.",

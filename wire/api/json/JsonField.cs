@@ -42,9 +42,8 @@ public sealed record JsonField(string Name, FieldDescriptor[] Within, FieldDescr
         var accessor = field.Accessor;
         return field switch
         {
-            { IsRepeated: true } => owner => accessor.GetValue(owner) is var all && Unsafe.As<ICollection>(all).Count > 0
-                ? all
-                : null,
+            { IsRepeated: true } => owner =>
+                accessor.GetValue(owner) is var all && Unsafe.As<ICollection>(all).Count > 0 ? all : null,
             { FieldType: FieldType.Message } => accessor.GetValue,
             { HasPresence: true } => owner => accessor.HasValue(owner) ? accessor.GetValue(owner) : null,
             { FieldType: FieldType.String } => owner => accessor.GetValue(owner) is string { Length: > 0 } text

@@ -70,6 +70,30 @@ public sealed class FaultTests : IDisposable
         Assert.Throws<StoreFailedException>(() => ReadJob(store, 2));
     }
 
+    [Fact]
+    public async Task A_read_that_may_not_wait_reports_a_slow_disk_instead_of_a_missing_record()
+    {
+        using var store = Open(await FilledAsync());
+        using var reader = store.OpenReader();
+        _plan.FailReads(1, Fault.Silent);
+
+        Assert.False(reader.TryReadWithoutWaiting(ReadSeq, out _));
+
+        _plan.Heal();
+        Assert.Equal(100, await Stores.OnOwnThread(() =>
+        {
+            reader.FinishPendingReads();
+            return ReadSeq(reader);
+        }));
+
+        static long ReadSeq(JobReader reader)
+        {
+            var jobs = new JobRecord[1];
+            reader.ReadJobs([100], jobs);
+            return jobs[0].Seq;
+        }
+    }
+
     [Theory]
     [InlineData(Fault.Error)]
     [InlineData(Fault.Empty)]

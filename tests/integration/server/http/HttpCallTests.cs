@@ -51,6 +51,13 @@ public sealed partial class HttpCallTests : IAsyncLifetime
             var fields = (JsonObject)JsonNode.Parse(json)!;
             var byGrpc = await CallAsync(channel.CreateCallInvoker(), Methods[call], fields.ToJsonString());
             var byHttp = await AskAsync(Methods[call], fields);
+
+            // The operation may finish before the response is sent. GetBulkOperation compares the finished ones.
+            if (call == "StartBulkOperation")
+            {
+                (byHttp, byGrpc) = (Progress().Replace(byHttp, ""), Progress().Replace(byGrpc, ""));
+            }
+
             if (Plain(byHttp) != Plain(byGrpc))
             {
                 differences.AppendLine(CultureInfo.InvariantCulture, $"{call}\n  {Plain(byHttp)}\n  {Plain(byGrpc)}");
@@ -85,9 +92,10 @@ public sealed partial class HttpCallTests : IAsyncLifetime
         using var answer = await _http.SendAsync(request, Stop);
 
         // The watched objects have finished, so their streams have one event.
+        var isEvent = method.IsServerStreaming && answer.IsSuccessStatusCode;
         return method.OutputType == BackupChunk.Descriptor
             ? $"{(await answer.Content.ReadAsByteArrayAsync(Stop)).Length > 10_000}"
-            : (await answer.Content.ReadAsStringAsync(Stop))[(method.IsServerStreaming ? "data: ".Length : 0)..];
+            : (await answer.Content.ReadAsStringAsync(Stop))[(isEvent ? "data: ".Length : 0)..];
 
         string Take(string name)
         {
@@ -156,6 +164,9 @@ public sealed partial class HttpCallTests : IAsyncLifetime
     // Matches the next-page token, which the comparison ignores because a busy node may end a page early.
     [GeneratedRegex(@",?""next_page_token"":""[^""]*""")]
     private static partial Regex NextPage();
+
+    [GeneratedRegex(@"""state"":""BULK_(RUNNING|DONE)"",|""finished_at"":""[^""]*"",")]
+    private static partial Regex Progress();
 
     [GeneratedRegex(@"\{(\w+)\}")]
     private static partial Regex InBraces();

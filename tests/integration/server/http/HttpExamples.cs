@@ -156,6 +156,7 @@ internal static class HttpExamples
         ("Logout", "{}"),
         ("PutDashboardSettings", """{"settings": {"url": "https://sched.example.org"}}"""),
         ("GetDashboardSettings", "{}"),
+        ("Multicall", """{"calls": []}"""),
         ("Backup", "{}"),
         ("ReadLog", "{}"),
     ];

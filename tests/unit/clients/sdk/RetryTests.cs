@@ -127,7 +127,8 @@ public sealed class RetryTests
     public void A_leader_hint_that_leaves_TLS_is_ignored(string leader)
     {
         using var connections = new Sched.Sdk.Internal.Connections(
-            ["https://one:1"], connect: null, new(null, null, TimeProvider.System), caFile: null);
+            ["https://one:1"], connect: null, new(null, null, TimeProvider.System), caFile: null, new(null),
+            TimeProvider.System);
 
         Assert.False(connections.Follow(leader));
         Assert.Equal("https://one:1", connections.Current);
@@ -274,7 +275,8 @@ public sealed class RetryTests
     [Fact]
     public void An_endpoint_loses_its_password_because_errors_name_it()
     {
-        using var connections = new Sched.Sdk.Internal.Connections(["http://anna:s3cret@n1:7070/"], null, null!, null);
+        using var connections = new Sched.Sdk.Internal.Connections(
+            ["http://anna:s3cret@n1:7070/"], null, null!, null, new(null), TimeProvider.System);
 
         Assert.Equal("http://n1:7070", connections.Current);
     }

@@ -51,7 +51,7 @@ public sealed class UnknownFieldTests
         var failure = Assert.Throws<JsonFieldException>(
             () => JsonReader.Read(Encoding.UTF8.GetBytes(json), new V1.JobSpec()));
 
-        Assert.Equal(reason, JsonTranscoder.ToItemError(failure).Reason);
+        Assert.Equal(reason, JsonCall.ToApiError(failure).ToItemError().Reason);
     }
 
     [Theory]

@@ -54,6 +54,8 @@ internal static class FilledMessage
         FieldType.Int32 => int.MaxValue,
         FieldType.SInt32 => int.MinValue,
         FieldType.Int64 => long.MaxValue,
+        FieldType.Bytes when field.GetOptions()?.GetExtension(JsonExtensions.JsonVerbatim) == true =>
+            ByteString.CopyFrom("{\"n\": 1e400}"u8),
         FieldType.Bytes => ByteString.CopyFrom(choice % 2 == 0 ? "{\"n\": 1e400}"u8 : [0, 255]),
         FieldType.Enum => System.Enum.ToObject(
             field.EnumType.ClrType, field.EnumType.Values[1 + (choice % (field.EnumType.Values.Count - 1))].Number),

@@ -13,17 +13,22 @@ internal sealed class ClientCore : IDisposable
     private readonly Dictionary<string, SubmitLane> _lanes = new(StringComparer.Ordinal);
     private readonly Connections _connections;
 
-    [SuppressMessage("Reliability", "CA2000", Justification = "This core disposes its connections.")]
     public ClientCore(SchedClientOptions options)
-        : this(Checked(options), new SerialExecutor(options.Scheduler), new Connections(
-            options.Endpoints, options.Connect, new TokenSource(
-                options.Token, options.TokenFile, options.TimeProvider), options.CaFile))
+        : this(Checked(options), new SerialExecutor(options.Scheduler))
     {
     }
 
     /// <summary>Creates an instance that shares the owner's connections but has its own options.</summary>
     public ClientCore(ClientCore owner, SchedClientOptions options)
         : this(options, owner.Executor, owner._connections)
+    {
+    }
+
+    [SuppressMessage("Reliability", "CA2000", Justification = "This core disposes its connections.")]
+    private ClientCore(SchedClientOptions options, SerialExecutor executor)
+        : this(options, executor, new Connections(
+            options.Endpoints, options.Connect, new TokenSource(options.Token, options.TokenFile, options.TimeProvider),
+            options.CaFile, executor, options.TimeProvider))
     {
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Sched.Wire.Api;
 
@@ -21,11 +22,14 @@ internal sealed class Connections : IDisposable
     private string? _failedHint;
 
     /// <param name="endpoints">The node URLs.</param>
-    /// <param name="connect">Opens a connection to an endpoint. Null: a gRPC channel.</param>
+    /// <param name="connect">Opens a connection to an endpoint. Null: a gRPC channel with multicalls.</param>
     /// <param name="token">The caller's API token.</param>
     /// <param name="caFile">The caller's CA file, if any.</param>
+    /// <param name="executor">Where all calls are made.</param>
+    /// <param name="time">Times the wait of a call for its request.</param>
     public Connections(
-        IReadOnlyList<string> endpoints, Func<string, CallInvoker>? connect, TokenSource token, string? caFile)
+        IReadOnlyList<string> endpoints, Func<string, CallInvoker>? connect, TokenSource token, string? caFile,
+        SerialExecutor executor, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         if (endpoints.Count == 0)
@@ -38,7 +42,11 @@ internal sealed class Connections : IDisposable
             ?? throw new ArgumentException(
                 $"'{SecretText.Redact(endpoint)}' is not a valid endpoint. Use http://HOST:PORT."))];
         _trust = new NodeTrust(caFile, _endpoints, Environment.GetEnvironmentVariable);
-        _connect = endpoint => token.AddTo(connect?.Invoke(endpoint) ?? OpenChannel(endpoint));
+        _connect = endpoint => connect is null
+            ? Multiplex(token.AddTo(OpenChannel(endpoint)))
+            : token.AddTo(connect(endpoint));
+
+        CallInvoker Multiplex(CallInvoker node) => node.Intercept(new Multiplexer(node, executor, time));
     }
 
     /// <summary>The endpoint for the next attempt.</summary>

@@ -11,12 +11,6 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal sealed class UnaryCaller(Connections connections, SchedClientOptions options, Func<ulong> random)
 {
-    // These header names must match the server's Callers class.
-    private const string ClientHeader = "sched-client";
-    private const string CallHeader = "sched-call";
-
-    // This header name must match the server's ForwardingInterceptor.
-    private const string OldStateHeader = "sched-allow-stale";
     private const int MaxClientChars = 100;
 
     // An operator can delete an empty queue, and the next job would recreate it unordered. So a declaration expires.
@@ -168,10 +162,10 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
     private Metadata NewHeaders(long call)
     {
         var number = call.ToString(CultureInfo.InvariantCulture);
-        var headers = new Metadata { { ClientHeader, _clientName }, { CallHeader, number } };
+        var headers = new Metadata { { CallHeaders.Client, _clientName }, { CallHeaders.Number, number } };
         if (options.AllowStaleReads)
         {
-            headers.Add(OldStateHeader, "true");
+            headers.Add(CallHeaders.AllowStale, "true");
         }
 
         return headers;
@@ -184,7 +178,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         TimeSpan wait,
         CancellationToken cancellationToken) =>
         AttemptAsync(
-            endpoint, new Metadata { { ClientHeader, _clientName } }, start, wait + options.PerNodeTimeout,
+            endpoint, new Metadata { { CallHeaders.Client, _clientName } }, start, wait + options.PerNodeTimeout,
             before: null, cancellationToken);
 
     /// <summary>Waits before the next attempt. Throws if the deadline has passed.</summary>

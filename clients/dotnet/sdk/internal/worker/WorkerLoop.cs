@@ -48,7 +48,7 @@ internal sealed partial class WorkerLoop : IDisposable
         _time = options.TimeProvider;
         _executor = executor;
         _connections = new Connections(options.Endpoints, options.Connect, new TokenSource(
-            options.Token, options.TokenFile, options.TimeProvider), options.CaFile);
+            options.Token, options.TokenFile, options.TimeProvider), options.CaFile, executor, _time);
         _random = options.Random ?? new RandomBits().Next;
         _backoff = new Backoff(_random);
         _deadlineTimer = new DeadlineTimer(_time, executor, LookAtTimes);
