@@ -19,7 +19,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .DEFAULT_GOAL := help
 .PHONY: help programs build verify bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray test-guarantees soak soak-check check check-format check-benchmarks sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-clients bench-features bench-outbox test-python test-node test-proxy test-codec node-client packages docs docs-reference format public-api \
+  bench-changes bench-submit-keys bench-top-of-the-hour bench-dashboard bench-keys bench-sustained bench-features bench-outbox test-python test-node test-proxy test-codec node-client packages docs docs-reference format public-api \
   record-release sdk restore bench-schedules publish-node
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
@@ -99,7 +99,7 @@ test-all: test test-node test-long test-python test-stored-data ## Run all tests
 # several processes.
 test-python test-node: export SCHEDCTL ?= $(abspath $(or $(SCHED_PROGRAMS),$(OUTPUT)/Cli/release))/schedctl
 test-python: export SCHEDD ?= $(abspath $(PROGRAMS))/schedd
-test-python: BENCH_PYTHON := $(abspath $(filter-out %/compare.py %/driver.py,$(wildcard bench/clients/*.py)))
+test-python: BENCH_PYTHON := $(abspath $(wildcard bench/clients/*.py))
 test-python: build
 	@cd clients/python && python3 -m ruff check --config pyproject.toml . $(BENCH_PYTHON) ../../docs/samples/fastapi && \
 	  python3 -m ruff format --check --config pyproject.toml src tests $(BENCH_PYTHON) ../../docs/samples/fastapi && \
@@ -231,12 +231,10 @@ $(BULLMQ): bench/bullmq/package-lock.json
 # KEEP=1 updates the comparison results in docs/concepts/benchmarks.md, and then the README's table.
 KEEP ?=
 ARGS ?=
-BENCH_CLIENTS = python3 bench/clients/compare.py --schedd "$(or $(SCHED_NODE),$(DIR)/schedd)"
-bench: build publish ## Compare Sched with other schedulers (55 minutes).
-	@! command -v npm >/dev/null || $(MAKE) --no-print-directory node-client $(BULLMQ)
+bench: build publish ## Compare Sched with other schedulers (40 minutes).
+	@! command -v npm >/dev/null || $(MAKE) --no-print-directory $(BULLMQ)
 	@SCHED_PROGRAMS="$(DIR)" $(OUTPUT)/ClusterBench/release/cluster-bench compare --chart artifacts/bench.svg $(ARGS) \
-	  >artifacts/bench.md; status=$$?; \
-	  $(if $(ARGS),,$(BENCH_CLIENTS) --rounds 3 >>artifacts/bench.md || status=1;) cat artifacts/bench.md; exit $$status
+	  >artifacts/bench.md; status=$$?; cat artifacts/bench.md; exit $$status
 	@$(if $(KEEP),cp artifacts/bench.svg docs/images/performance.svg && \
 	  printf '\n![Bar charts of the first table](../images/performance.svg)\n\n%s\n\n' "$$(cat artifacts/bench.md)" | \
 	  sed -i -e '/^## Comparison results/r /dev/stdin' -e '/^## Comparison results/,/^## /{/^## /!d}' \
@@ -264,15 +262,9 @@ bench-submit-keys: build $(MEASURED)
 bench-smoke: build node-client $(BULLMQ)
 	@$(OUTPUT)/ClusterBench/release/cluster-bench compare --systems all --size smoke --chart artifacts/peers.svg \
 	  >artifacts/peers.log 2>&1 || { cat artifacts/peers.log; exit 1; }
-	@$(BENCH_CLIENTS) --schedd $(PROGRAMS)/schedd --systems sched-node,bullmq,sched-python,celery \
-	  --warm-up-secs 0.5 --secs 0.5
 	@python3 bench/clients/features.py --schedd $(PROGRAMS)/schedd --rounds 1 --warm-up-secs 0.1 --secs 0.1
 
-# Compare the Node.js client with BullMQ, and the Python client with Celery; five minutes. ARGS=--help lists options.
-bench-clients: publish node-client $(BULLMQ)
-	@$(BENCH_CLIENTS) $(ARGS)
-
-# Compare each feature, through each client, with BullMQ, Celery and DBOS; 25 minutes. ARGS=--help lists options.
+# Compare each feature, through each client, with BullMQ, Celery and DBOS; 15 minutes. ARGS=--help lists options.
 bench-features: build node-client $(BULLMQ) $(MEASURED)
 	@python3 bench/clients/features.py --schedd "$(or $(SCHED_PROGRAMS),$(DIR))/schedd" $(ARGS)
 

@@ -10,7 +10,7 @@ const STEPS = ["a", "b", "c", "d", "e"];
 const CHILDREN = 10;
 const DAY_MS = 86_400_000;
 const KEY = Buffer.alloc(32).toString("base64");
-const [SMALL, LARGE] = ["x".repeat(100), "x".repeat(32_000)];
+const [SMALL, LARGE] = ["x".repeat(Number(process.env.PAYLOAD_BYTES ?? 100)), "x".repeat(32_000)];
 
 // A caller pauses while this many of its repetitions are unfinished, so that submitting does not starve the worker.
 const MAX_OPEN = 16;
@@ -48,7 +48,7 @@ const systems = {
     const leaf = sched.job("leaf", () => 1);
     const flaky = sched.job("flaky", { retryDelays: [1] }, ({ n }, job) => failOnce(n, job.attempt));
     const steps = sched.job("steps", async ({ n }, job) => {
-      for (const name of STEPS) await job.step(name, () => 1);
+      for (const name of STEPS) await job.step(name, () => SMALL);
       finish(n);
     });
     const parent = sched.job("parent", async ({ n }, job) => {
@@ -92,7 +92,8 @@ const systems = {
     const call = async (method, path, body) => {
       const response = await new Promise((resolve, reject) => {
         const options = { method, agent, headers: { "content-type": "application/json" } };
-        request(`${leader}/v1/${path}`, options, resolve).on("error", reject).end(JSON.stringify(body));
+        const url = `${leader}/v1/${path}?namespace=${process.env.SCHED_NAMESPACE ?? "default"}`;
+        request(url, options, resolve).on("error", reject).end(JSON.stringify(body));
       });
       const content = await json(response);
       if (response.statusCode !== 200) throw new Error(content.message);
@@ -115,7 +116,7 @@ const systems = {
     const connect = () => ({ connection: new Redis(addresses, { maxRetriesPerRequest: null }) });
     const [queue, flows] = [new Queue("q", connect()), new FlowProducer(connect())];
     const handle = async (job) => {
-      if (job.name === "steps") for (const step of STEPS) await job.updateData({ ...job.data, step });
+      if (job.name === "steps") for (const step of STEPS) await job.updateData({ ...job.data, step, value: SMALL });
       if (job.name === "parent") await job.getChildrenValues();
       if (job.name === "flaky") failOnce(job.data.n, job.attemptsMade + 1);
       finish(job.data.n);
@@ -153,7 +154,7 @@ const systems = {
     const { DBOS } = requirePeer("@dbos-inc/dbos-sdk");
     const register = (name, run) => DBOS.registerWorkflow(run, { name });
     const steps = register("steps", async (n) => {
-      for (const name of STEPS) await DBOS.runStep(async () => 1, { name });
+      for (const name of STEPS) await DBOS.runStep(async () => SMALL, { name });
       finish(n);
     });
     const approval = register("approval", async (n) => {

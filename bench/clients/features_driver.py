@@ -21,7 +21,7 @@ SLOTS = 200
 STEPS = "abcde"
 CHILDREN = 10
 KEY = base64.b64encode(bytes(32)).decode()
-SMALL, LARGE = "x" * 100, "x" * 32_000
+SMALL, LARGE = "x" * int(os.environ.get("PAYLOAD_BYTES", "100")), "x" * 32_000
 
 # A caller pauses while this many of its repetitions are unfinished, so that submitting does not starve the worker.
 MAX_OPEN = 16
@@ -63,7 +63,7 @@ async def start_sched(addresses: str) -> dict[str, Feature]:
     @sched.job
     async def steps(n: int) -> None:
         for name in STEPS:
-            await current_job().aio.step(name, lambda: 1)
+            await current_job().aio.step(name, lambda: SMALL)
         finish(n)
 
     @sched.job
@@ -121,7 +121,7 @@ async def start_sched(addresses: str) -> dict[str, Feature]:
 
 
 async def start_celery(address: str) -> dict[str, Feature]:
-    """The settings and workers are those of driver.py. A worker reports a finished repetition through a pipe."""
+    """One solo worker per core, because a pool would only add overhead. It reports a repetition through a pipe."""
     celery = importlib.import_module("celery")  # It has no type annotations.
     warnings.filterwarnings("ignore", "You're running the worker with superuser privileges")
     app = celery.Celery(broker=address)

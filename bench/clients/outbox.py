@@ -10,7 +10,6 @@ Usage: outbox.py DIRECTORY, which contains schedd and schedctl. A driver takes t
 import contextlib
 import json
 import os
-import socket
 import statistics
 import subprocess
 import sys
@@ -20,8 +19,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import psycopg
-from compare import Processes
 from postgresql import start_postgresql
+from servers import Processes, free_addresses
 
 HERE = Path(__file__).resolve().parent
 DRIVERS = {"Python": [sys.executable, HERE / "outbox_driver.py"], "Node.js": ["node", HERE / "outbox_driver.mjs"]}
@@ -38,11 +37,6 @@ FILL = """
     FROM generate_series(1, %s) AS n"""
 
 
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
-
-
 @contextlib.contextmanager
 def running(*command: object) -> Iterator[None]:
     with subprocess.Popen(list(map(str, command)), stdout=subprocess.DEVNULL) as process:
@@ -53,7 +47,7 @@ def running(*command: object) -> Iterator[None]:
 
 
 def main(programs: Path) -> None:
-    api, relay = f"127.0.0.1:{free_port()}", (programs / "schedctl", "outbox", "relay")
+    api, relay = free_addresses(1)[0], (programs / "schedctl", "outbox", "relay")
     with (
         tempfile.TemporaryDirectory() as directory,
         Processes() as servers,

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from compare import Processes, free_addresses, retry
+from servers import Processes, free_addresses, retry
 
 
 def start_postgresql(servers: Processes, directory: Path) -> str:

@@ -8,7 +8,7 @@ namespace Sched.ClusterBench.Changes;
 /// Waiting jobs, and the calls that change them. Each operation has its own jobs, which are interleaved with those of
 /// the others, and changes each job once, in an order that is unrelated to the store's.
 /// </summary>
-/// <param name="coalesces">False to send one request per call, as the Python and Node.js clients do.</param>
+/// <param name="coalesces">False to send one command per call, as the Python and Node.js clients do.</param>
 internal sealed class ChangeLoad(SchedClient client, int jobs, bool coalesces)
 {
     public const string Cancel = "cancel";

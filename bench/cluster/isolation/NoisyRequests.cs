@@ -47,7 +47,24 @@ internal sealed class NoisyRequests(NoisyState state)
 
     /// <summary>Returns alternative requests, or the messages of a stream; none for an unknown RPC.</summary>
     public IMessage[] Create(string rpc) => ForJobReads(rpc) ?? ForJobChanges(rpc) ?? ForSchedules(rpc)
-        ?? ForQueues(rpc) ?? ForWorkers(rpc) ?? ForCluster(rpc) ?? [];
+        ?? ForQueues(rpc) ?? ForWorkers(rpc) ?? ForCluster(rpc) ?? ForMulticall(rpc) ?? [];
+
+    private static IMessage[]? ForMulticall(string rpc) => rpc != "Multicall" ? null :
+    [
+        Repeat("GetJob", new GetJobRequest { Id = Dependent }),
+        Repeat("GetJob", new GetJobRequest { Id = "job0" }),
+        Repeat("GetJob", new GetJobRequest { Id = "absent" }),
+        Repeat("CancelJobs", new CancelJobsRequest { Ids = { "absent" } }),
+        Repeat("ListJobs", new ListJobsRequest { PageSize = Count }),
+        Repeat("PreviewSchedule", new PreviewScheduleRequest { Times = CreateRulePut("rule").Schedule.Times }),
+    ];
+
+    private static MulticallRequest Repeat(string rpc, IMessage request)
+    {
+        var method = RpcOptions.PathOf(Methods.Single(each => each.Name == rpc));
+        var call = new MulticallItem { Method = method, Request = request.ToByteString() };
+        return new() { Calls = { Enumerable.Repeat(call, (int)FieldRanges.MulticallRequest.CallsLength.Max) } };
+    }
 
     private static IMessage[]? ForJobReads(string rpc) => rpc switch
     {

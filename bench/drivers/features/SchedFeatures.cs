@@ -1,3 +1,4 @@
+using System.Globalization;
 using Sched.Sdk;
 
 namespace Sched.Drivers;
@@ -7,9 +8,12 @@ internal static class SchedFeatures
 {
     private const int Slots = 200;
     private const int Children = 10;
-    private const int SmallBytes = 100;
     private const int LargeBytes = 32_000;
 
+    private static readonly int SmallBytes =
+        int.Parse(Environment.GetEnvironmentVariable("PAYLOAD_BYTES") ?? "100", CultureInfo.InvariantCulture);
+
+    private static readonly string StepValue = new('x', SmallBytes);
     private static readonly string[] Steps = ["a", "b", "c", "d", "e"];
     private static readonly JobRequest Leaf = NewJob("leaf", 0);
     private static readonly JobRequest Later = Leaf with { Delay = TimeSpan.FromDays(1) };
@@ -61,9 +65,9 @@ internal static class SchedFeatures
         }
     }
 
-    private static JobRequest NewJob(string type, long number, int bytes = SmallBytes)
+    private static JobRequest NewJob(string type, long number, int? bytes = null)
     {
-        var payload = new byte[bytes];
+        var payload = new byte[Math.Max(sizeof(long), bytes ?? SmallBytes)];
         BitConverter.TryWriteBytes(payload, number);
         return new JobRequest { Type = type, Payload = payload };
     }
@@ -80,7 +84,7 @@ internal static class SchedFeatures
             case "steps":
                 foreach (var name in Steps)
                 {
-                    await job.StepAsync(name, static () => 1, token);
+                    await job.StepAsync(name, static () => StepValue, token);
                 }
 
                 break;
