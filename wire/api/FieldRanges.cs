@@ -195,6 +195,11 @@ public static class FieldRanges
         public static NumberRange IdsLength => new(1, 1_000);
     }
 
+    public static class MulticallItem
+    {
+        public static NumberRange MethodLength => new(0, 8_192);
+    }
+
     public static class MulticallRequest
     {
         public static NumberRange CallsLength => new(1, 256);

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 // Unlike the global functions, a test's fake timers do not replace these.
 import { clearTimeout as clearRealTimeout, setImmediate, setTimeout } from "node:timers";
 import { MAX_CALLS_PER_REQUEST } from "./contract.js";
-import { Deadline } from "./deadline.js";
+import type { Deadline } from "./deadline.js";
 import type { Endpoint } from "./endpoints.js";
 import { SchedError } from "./errors.js";
 import { EventParser, type HttpSender, RESPONSE_MS, readChunks, readJson } from "./http.js";
@@ -116,27 +116,35 @@ export class Multiplexer {
     const ending = new AbortController();
     const onAbandoned = () => calls.every(({ isSettled }) => isSettled) && ending.abort();
     for (const each of calls) each.onAbandoned = onAbandoned;
+
+    // The node's keep-alive comments would keep the socket from timing out.
+    const silence = setTimeout(() => {
+      for (const each of calls) each.reject(new Error("timeout"));
+      ending.abort();
+    }, RESPONSE_MS);
     let status = 0;
     try {
       const options = { method: "POST", timeout: RESPONSE_MS, signal: ending.signal };
-
-      // The node's keep-alive comments would keep the socket from timing out.
-      const deadline = Deadline.forOneAttempt(RESPONSE_MS);
-      const response = await this.#services.http.send(this.#endpoint, "/v1/multicall", options, body, deadline);
+      const response = await this.#services.http.send(this.#endpoint, "/v1/multicall", options, body);
       status = response.statusCode ?? 0;
       if (status !== 200) await readJson(this.#endpoint, response);
       this.#services.onResponse(
         response,
         calls.some(({ call }) => call.prefersLeader),
       );
-      await readResults(response, calls, onResults);
+      await readResults(response, calls, () => {
+        silence.refresh();
+        onResults();
+      });
       if (calls.some(({ isSettled }) => !isSettled)) throw new Error("the response has no result");
     } catch (error) {
-      // A rejection by a proxy or by an older node has had no effect, and the calls may succeed alone.
+      // After a rejection by a proxy or by an older node, the calls may succeed alone.
       const isRejected = status >= 400 && status < 500 && error instanceof SchedError && !error.transient;
       if (isRejected || isSizeReset(body, error)) this.#aloneUntil = performance.now() + ALONE_MS;
-      if (isRejected) await this.#sendEachAlone(calls);
+      if (isRejected) void this.#sendEachAlone(calls);
       else for (const each of calls) each.reject(error);
+    } finally {
+      clearRealTimeout(silence);
     }
   }
 }

@@ -108,11 +108,14 @@ export class Transport {
 
     // All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
     const callId = method === "GET" ? undefined : (options.callId ?? newCallId());
+
+    // The calls of a rejected multicall are sent again, and a proxy can reject it after it has run.
+    const idempotent = options.alwaysRetry || isIdempotent(method, path);
     for (let failures = 0, resets = 0; ; failures++) {
       const endpoint = this.endpoints.choose(prefersLeader);
       const body = typeof options.body === "function" ? options.body() : json;
       const call = { method, path: this.#target(path), body, callId, deadline, signal, prefersLeader };
-      const isAlone = options.isAlone || waitMs > 0 || (body?.length ?? 0) > MAX_SHARED_LENGTH;
+      const isAlone = options.isAlone || !idempotent || waitMs > 0 || (body?.length ?? 0) > MAX_SHARED_LENGTH;
       try {
         return (await (isAlone
           ? this.#sendAlone(endpoint, call, waitMs)
@@ -123,7 +126,6 @@ export class Transport {
           throw tooLarge(endpoint, "the connection was reset");
         }
 
-        const idempotent = options.alwaysRetry || isIdempotent(method, path);
         if (!deadline.allowsRetry || (!idempotent && mayHaveApplied(error))) throw error;
         await backOff(failures, signal, deadline, this.#countNodesAfter(error));
         if (!deadline.allowsRetry) throw error;

@@ -27,6 +27,15 @@ it("middleware carries the caller's context through every way to submit, in the 
   for (const handle of handles) assert.deepEqual(await handle.result(), [7, "1", "caller/k/1/outer/inner"]);
 });
 
+it("run middleware can replace a job's signal", async (t) => {
+  const { sched } = await connect();
+  const job = sched.job("t", (_, { signal }) => signal.reason);
+  sched.onRun((context, next) => Object.assign(context, { signal: AbortSignal.abort("replaced") }) && next());
+  work(t, sched);
+
+  assert.equal(await (await job.submit()).result(), "replaced");
+});
+
 it("nothing is submitted if submit middleware throws or returns no job", async () => {
   const { client, list } = await connect();
   const faults = [() => JSON.parse("{"), () => {}, async (job: object) => job, (job: object) => ({ ...job, typo: 1 })];

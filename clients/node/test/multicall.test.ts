@@ -33,13 +33,14 @@ it("concurrent calls share one request, and each has its own outcome", async (t)
   assert.deepEqual(paths(), [MULTICALL]);
 });
 
-it("a lone call, a long poll and a large call take their own routes", async (t) => {
+it("a lone call, a long poll, a large call and a call that is not idempotent take their own routes", async (t) => {
   const { sched, direct, paths } = await start(t);
   await direct.cancel("b");
 
-  await Promise.all([sched.get("a"), sched.wait("b"), sched.signal("a", "large", "x".repeat(20_000))]);
+  const large = sched.signal("a", "large", "x".repeat(20_000));
+  await Promise.all([sched.get("a"), sched.wait("b"), large, sched.reschedule("a", { delay: "2d" })]);
 
-  assert.deepEqual(paths().sort(), ["/v1/jobs/a", "/v1/jobs/a:signal", "/v1/jobs/b"]);
+  assert.deepEqual(paths().sort(), ["/v1/jobs/a", "/v1/jobs/a:signal", "/v1/jobs/b", "/v1/jobs:reschedule"]);
 });
 
 for (const status of [403, 404, 413]) {
@@ -48,7 +49,7 @@ for (const status of [403, 404, 413]) {
       path === MULTICALL ? response.writeHead(status).end("<html>") : pass(),
     );
 
-    assert.deepEqual(await outcomes([sched.get("a"), sched.reschedule("b", { delay: "2d" })]), ["a", "SCHEDULED"]);
+    assert.deepEqual(await outcomes([sched.get("a"), sched.cancel("b")]), ["a", "CANCELLED"]);
     assert.deepEqual(await outcomes([sched.get("a"), sched.get("b")]), ["a", "b"]);
 
     assert.deepEqual([paths().length, paths().lastIndexOf(MULTICALL)], [5, 0]);
@@ -58,21 +59,20 @@ for (const status of [403, 404, 413]) {
 for (const [loss, lose] of Object.entries({
   "is reset": ({ response }: Exchange) => response.destroy(),
   "ends early": ({ response }: Exchange) => response.end(),
-  "is HTTP 500": ({ response }: Exchange) => response.writeHead(500).end(),
 })) {
-  it(`if a multicall's response ${loss}, a call that is not idempotent is not repeated`, async (t) => {
+  it(`if a multicall's response ${loss}, its calls are repeated with their numbers`, async (t) => {
     const { sched, exchanges } = await start(t, async (exchange) => {
       if (exchanges.length > 1) return exchange.pass();
       await (await exchange.upstream()).toArray();
       return lose(exchange);
     });
 
-    const results = await outcomes([sched.cancel("a"), sched.reschedule("b", { delay: "2d" })]);
+    assert.deepEqual(await outcomes([sched.cancel("a"), sched.cancel("b")]), ["CANCELLED", "CANCELLED"]);
 
-    const [first, ...retries] = exchanges;
-    const repeated = retries.map(({ path, request }) => [path, request.headers["sched-call"]]);
-    if (loss === "is HTTP 500") assert.deepEqual([results, repeated], [[2, 2], []]);
-    else assert.deepEqual([results[1], repeated], [14, [["/v1/jobs:cancel", first?.body.calls[0].number]]]);
+    const [first, ...retries] = exchanges.map(
+      ({ body, request }) => body.calls?.map((call: Json) => call.number) ?? [request.headers["sched-call"]],
+    );
+    assert.deepEqual(retries.flat().sort(), first.sort());
   });
 }
 

@@ -86,7 +86,7 @@ async def test_a_lone_call_takes_its_own_route(sched: AsyncSched, proxy: Proxy, 
     assert paths(proxy) == [f"/v1/jobs/{ids[0]}"]
 
 
-async def test_long_polls_large_calls_and_generic_calls_stay_alone(sched: AsyncSched, proxy: Proxy, name: str) -> None:
+async def test_long_large_unsafe_and_generic_calls_stay_alone(sched: AsyncSched, proxy: Proxy, name: str) -> None:
     client, ids = AsyncSched(proxy.url), await submit(sched, name)
     await sched.cancel(ids[0])
 
@@ -94,12 +94,13 @@ async def test_long_polls_large_calls_and_generic_calls_stay_alone(sched: AsyncS
         client.wait(ids[0]),
         client.signal(ids[1], "large", "x" * 16_384),
         client.call("GET", "/v1/queues"),
+        client.reschedule(ids[1]),
         client.submit("t", delay="1h"),
         client.get(ids[2]),
         client.get(ids[2]),
     )
 
-    assert len(proxy.requests) == 6
+    assert len(proxy.requests) == 7
     assert [each.path for each in proxy.requests if each.is_shared] == [f"/v1/jobs/{ids[2]}"] * 2
 
 
@@ -120,31 +121,31 @@ async def test_calls_are_sent_alone_after_a_rejected_multicall(
     client, ids, proxy.unpacks_multicalls = AsyncSched(proxy.url), await submit(sched, name), False
     proxy.once(fault, is_multicall)
 
-    states = await together(*map(client.reschedule, ids))
+    states = await together(*map(client.cancel, ids))
     jobs = await together(*map(client.get, ids))
 
-    assert states == [job.state for job in jobs] == [JobState.READY] * 3
+    assert states == [job.state for job in jobs] == [JobState.CANCELLED] * 3
     assert paths(proxy).count(MULTICALL) == 1
 
 
-async def test_a_lost_response_repeats_only_idempotent_calls(sched: AsyncSched, proxy: Proxy, name: str) -> None:
+async def test_a_lost_response_repeats_calls_with_their_numbers(sched: AsyncSched, proxy: Proxy, name: str) -> None:
     client, ids, proxy.unpacks_multicalls = AsyncSched(proxy.url), await submit(sched, name), False
     proxy.once("lose response", is_multicall)
 
-    cancelled, *errors = await together(client.cancel(ids[0]), client.reschedule(ids[1]), client.requeue(ids[2]))
+    assert await together(*map(client.cancel, ids)) == [JobState.CANCELLED] * 3
 
-    lost, repeated = proxy.requests
-    assert (cancelled, [error.transient for error in errors]) == (JobState.CANCELLED, [True, True])
-    assert (repeated.path, repeated.call_id) == ("/v1/jobs:cancel", lost.body["calls"][0]["number"])
+    lost, *repeated = [[call["number"] for call in it.body.get("calls", ())] or [it.call_id] for it in proxy.requests]
+    assert sorted(number for each in repeated for number in each) == sorted(lost)
 
 
 async def test_a_response_without_results_is_a_failed_attempt(sched: AsyncSched, proxy: Proxy, name: str) -> None:
     client, ids, proxy.unpacks_multicalls = AsyncSched(proxy.url), await submit(sched, name), False
     proxy.once({}, is_multicall)
 
-    job, error = await together(client.get(ids[0]), client.reschedule(ids[1]))
+    jobs = await together(*map(client.get, ids))
 
-    assert (job.id, error.transient) == (ids[0], True)
+    assert ([job.id for job in jobs], paths(proxy)[0]) == (ids, MULTICALL)
+    assert len(proxy.requests) > 1
 
 
 async def test_stalled_calls_delay_no_other_call(

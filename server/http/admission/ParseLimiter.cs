@@ -26,6 +26,24 @@ internal sealed class ParseLimiter(Replica node, Authenticator authenticator)
     /// <summary>Gives back the seats of a request that has been parsed.</summary>
     public static void ReleaseSeats(HttpContext context) => context.Features.Get<LargeRequest>()?.Seat.Release();
 
+    /// <summary>
+    /// Takes the seats for parsing one call of a multicall, which the caller must release. The calls that wait are
+    /// bounded already, so none is rejected.
+    /// </summary>
+    public async ValueTask<Seat> EnterAsync(Caller caller, int bytes)
+    {
+        if (bytes <= BytesPerSeat)
+        {
+            return Seat.None;
+        }
+
+        var seat = node.Admission.CreateSeat(caller);
+        await seat.EnterAsync(AdmissionClass.Parse, bytes / BytesPerSeat, mayReject: false, CancellationToken.None);
+        await Task.CompletedTask.ConfigureAwait(
+            seat.HasWaited ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
+        return seat;
+    }
+
     /// <summary>The middleware.</summary>
     public Task LimitAsync(HttpContext context, RequestDelegate next) =>
         context.Features.Get<LargeRequest>() is { } request ? ParseInTurnAsync(context, request, next) : next(context);

@@ -48,10 +48,14 @@ internal sealed class SeatInterceptor(Replica node) : Interceptor
     {
         if (context.Features.Get<Caller>() is { Seat.IsThrottled: true })
         {
-            await Task.Delay(ApiErrors.ThrottleDelay, node.WaitTimeProvider, context.RequestAborted)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await DelayAsync(context);
         }
     }
+
+    /// <summary>Holds back a rejection, unless the client has left.</summary>
+    public async Task DelayAsync(HttpContext context) =>
+        await Task.Delay(ApiErrors.ThrottleDelay, node.WaitTimeProvider, context.RequestAborted)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private Task<T> RunAsync<T>(object request, ServerCallContext context, Func<Task<T>> handler)
     {

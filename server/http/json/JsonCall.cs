@@ -1,6 +1,7 @@
 using System.Collections;
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.AspNetCore.WebUtilities;
 using Sched.Server.Telemetry;
 using Sched.V1;
 using Sched.Wire.Api;
@@ -11,9 +12,9 @@ namespace Sched.Server.Http;
 /// <summary>Converts one call of the HTTP API to its RPC and back, whether or not it shares its request.</summary>
 /// <param name="route">The call's route.</param>
 /// <param name="path">The fields in its path.</param>
-/// <param name="query">Its query string.</param>
+/// <param name="query">Its query string, which is parsed with its body.</param>
 /// <param name="number">Its client-assigned number; 0 for none.</param>
-internal sealed class JsonCall(HttpRoute route, Dictionary<string, string> path, IQueryCollection query, long number)
+internal sealed class JsonCall(HttpRoute route, Dictionary<string, string> path, string? query, long number)
     : ICallCodec
 {
     private readonly MalformedJobs _malformedJobs = new();
@@ -26,9 +27,7 @@ internal sealed class JsonCall(HttpRoute route, Dictionary<string, string> path,
     {
         var (verb, target) = line.Split(' ', 2) is [var first, var rest] ? (first, rest) : ("", line);
         var (route, path) = HttpRoute.Match(verb, target);
-        var query = target.IndexOf('?', StringComparison.Ordinal) is var mark and >= 0
-            ? new QueryCollection(Microsoft.AspNetCore.WebUtilities.QueryHelpers.ParseQuery(target[mark..]))
-            : QueryCollection.Empty;
+        var query = target.IndexOf('?', StringComparison.Ordinal) is var mark and >= 0 ? target[mark..] : null;
         return new JsonCall(route, path, query, number);
     }
 
@@ -44,7 +43,8 @@ internal sealed class JsonCall(HttpRoute route, Dictionary<string, string> path,
 
     public IMessage ParseRequest(ReadOnlyMemory<byte> body, HttpRequest http)
     {
-        var request = _malformedJobs.CreateRequest(route, path, query, body);
+        var parameters = query is null or "" ? QueryCollection.Empty : new(QueryHelpers.ParseQuery(query));
+        var request = _malformedJobs.CreateRequest(route, path, parameters, body);
         QueueResets.Apply(body, request);
         IdempotencyKey.Apply(http, route, request, number);
         TraceHeaders.CopyToJobs(http, request);

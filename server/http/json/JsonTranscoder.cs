@@ -51,7 +51,7 @@ internal sealed class JsonTranscoder(
             context.Features.Set(route);
             RoleFilter.ThrowIfDenied(route.RpcPath, principal);
             var number = CallerHeaders.GetRequestNumber(context.Request);
-            await ServeAsync(context, route, new JsonCall(route, path, context.Request.Query, number));
+            await ServeAsync(context, route, new JsonCall(route, path, context.Request.QueryString.Value, number));
         }
         catch (RpcException error) when (!context.Response.HasStarted)
         {

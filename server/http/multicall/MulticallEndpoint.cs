@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
+using Sched.Server.Membership;
 using Sched.V1;
 using Sched.Wire.Api;
 
@@ -13,11 +14,14 @@ namespace Sched.Server.Http;
 /// <see cref="AdmissionPipeline"/> that apply to an RPC, so sharing a request changes none of its rules.
 /// </summary>
 internal sealed class MulticallEndpoint(
-    IServiceProvider services, RequestMemoryGuard memory, RequestRecorder recorder, SeatInterceptor seats,
-    TimeProvider time) : MulticallService.MulticallServiceBase
+    IServiceProvider services, Replica node, RequestMemoryGuard memory, RequestRecorder recorder, SeatInterceptor seats,
+    ParseLimiter parsing, TimeProvider time) : MulticallService.MulticallServiceBase
 {
     // The contexts and tasks of a running call.
     private const int BytesPerCall = 4 * 1024;
+
+    // The strings that a query of the shortest names or values becomes.
+    private const int BytesPerMethodChar = 32;
 
     // The invoker also serves this endpoint, so the constructor cannot receive it.
     private InProcessInvoker Invoker => field ??= services.GetRequiredService<InProcessInvoker>();
@@ -33,7 +37,7 @@ internal sealed class MulticallEndpoint(
         if (caller.Seat.HasWaited)
         {
             // This may be the thread of the request that has given the seats back, which must not wait for this one.
-            await Task.Yield();
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
 
         http.Features.Set(new MulticallBarrier());
@@ -43,7 +47,9 @@ internal sealed class MulticallEndpoint(
 
         using var results = new MulticallResults(
             calls.Length, (reservation, bytes) => memory.ReserveForUnread(http, reservation, bytes), time);
-        var running = caller.Seat.ReleaseFor(Task.WhenAll([.. calls.Select(call => RunAsync(call, context, results))]));
+        var classes = calls.GroupBy(static call => call.Rpc?.AdmissionClass ?? AdmissionClass.Multicall);
+        var running = caller.Seat.ReleaseFor(
+            Task.WhenAll([.. classes.Select(each => RunClassAsync(each.Key, [.. each], context, results))]));
         try
         {
             while (await results.TakeAsync(running) is { } ready)
@@ -59,15 +65,20 @@ internal sealed class MulticallEndpoint(
         }
     }
 
-    // Parses nothing yet, because the memory for that is not reserved.
+    // Finds only the route, because the memory for parsing is not reserved.
     private static Call Resolve(int index, MulticallItem item, HttpContext http, Principal principal)
     {
         var call = new Call(index, item, CreateContext(http));
         try
         {
+            var range = FieldRanges.MulticallItem.MethodLength;
+            ApiErrors.ThrowIf(range.Contains(item.Method.Length) ? null : ApiErrors.InvalidField(
+                "method", $"it has {item.Method.Length:N0} characters, and the limit is {range.Max:N0}. Shorten it."));
             var isJson = RequestClass.FromContext(http).Kind == RequestKind.HttpApi;
             call.Codec = isJson ? JsonCall.FromRequestLine(item.Method, item.Number) : new ProtobufCall(item.Method);
+            call.Rpc = RpcOptions.Find(call.Codec.RpcPath);
             RoleFilter.ThrowIfDenied(call.Codec.RpcPath, principal);
+            call.MemoryBytes += item.Method.Length * BytesPerMethodChar;
             call.MemoryBytes += item.Request.Length + RequestMemoryEstimate.EstimateBytesQuickly(
                 call.Codec.RpcPath, new ReadOnlySequence<byte>(item.Request.Memory), isJson);
         }
@@ -87,12 +98,6 @@ internal sealed class MulticallEndpoint(
         return new DefaultHttpContext(features);
     }
 
-    // A long poll could not be cancelled alone, and has its own limits.
-    private static ApiError? CheckMayShare(string rpcPath, IMessage request) =>
-        RpcOptions.Find(rpcPath)!.MayShareRequest(request)
-            ? null
-            : ApiErrors.InvalidField("method", "a stream or a long poll cannot be in a multicall. Send it alone.");
-
     // A follower's calls name the leader.
     private static void CopyLeaderHeaders(Call[] calls, MulticallResponse ready, HttpResponse response)
     {
@@ -108,37 +113,84 @@ internal sealed class MulticallEndpoint(
         }
     }
 
-    private async Task RunAsync(Call call, ServerCallContext context, MulticallResults results)
+    // Each class waits by itself, so that a backlog of reads delays no save.
+    private async Task RunClassAsync(
+        AdmissionClass admissionClass, Call[] calls, ServerCallContext context, MulticallResults results)
     {
-        var startedAt = Stopwatch.GetTimestamp();
-        MulticallResult result = new() { Error = call.Rejection };
-        var isSafeToRepeat = false;
-        if (call is { Rejection: null, Codec: { } codec })
+        var (caller, startedAt) = (Caller.FromContext(context), Stopwatch.GetTimestamp());
+        SeatPool.Claim claim;
+        try
+        {
+            claim = await node.Admission.AdmitSharedCallsAsync(
+                caller.Seat, admissionClass, calls.Length, context.CancellationToken);
+        }
+        catch (ThrottledException throttled)
+        {
+            await seats.DelayAsync(context.GetHttpContext());
+            var error = ApiErrors.Throttled(throttled.Message).ToItemError();
+            Array.ForEach(calls, call => Finish(call, new() { Error = call.Rejection ?? error }));
+            return;
+        }
+
+        await Task.WhenAll([.. calls.Select(RunAsync)]);
+
+        async Task RunAsync(Call call)
         {
             try
             {
-                var request = codec.ParseRequest(call.Item.Request.Memory, call.Http.Request);
-                ApiErrors.ThrowIf(CheckMayShare(codec.RpcPath, request));
-                isSafeToRepeat = RpcOptions.Find(codec.RpcPath)!.IsSafeToRepeat(request);
-                var headers = CallerHeaders.CreateGrpcHeaders(context, call.Item.Number);
-                result = codec.ToResult(await Invoker.InvokeUnaryAsync(codec.RpcPath, request, call.Http, headers));
+                Finish(call, call.Rejection is { } error ? new() { Error = error } : await InvokeAsync(call, context));
             }
-            catch (Exception failure) when (codec.ToError(failure) is { } error)
+            finally
             {
-                result.Error = error;
-                await seats.DelayIfThrottledAsync(call.Http);
+                claim.Pool.Release(claim, maxSeats: 1);
             }
         }
 
-        recorder.RecordCall(call.Http, call.Codec?.RpcPath ?? "", (StatusCode)(result.Error?.Code ?? 0), startedAt);
-        result.Index = call.Index;
-        results.Add(result, isSafeToRepeat);
+        void Finish(Call call, MulticallResult result)
+        {
+            recorder.RecordCall(call.Http, call.Rpc?.Path ?? "", (StatusCode)(result.Error?.Code ?? 0), startedAt);
+            result.Index = call.Index;
+            results.Add(result, call.Rpc is { IsReadOnly: true });
+        }
+    }
+
+    private async Task<MulticallResult> InvokeAsync(Call call, ServerCallContext context)
+    {
+        var (codec, item) = (call.Codec!, call.Item);
+        try
+        {
+            IMessage request;
+            var seat = await parsing.EnterAsync(Caller.FromContext(context), item.Method.Length + item.Request.Length);
+            try
+            {
+                request = codec.ParseRequest(item.Request.Memory, call.Http.Request);
+            }
+            finally
+            {
+                seat.Release();
+            }
+
+            // A long poll could not be cancelled alone, and has its own limits.
+            ApiErrors.ThrowIf(call.Rpc!.MayShareRequest(request)
+                ? null
+                : ApiErrors.InvalidField("method", "a stream or a long poll cannot be in a multicall. Send it alone."));
+            var headers = CallerHeaders.CreateGrpcHeaders(context, item.Number);
+            return codec.ToResult(await Invoker.InvokeUnaryAsync(codec.RpcPath, request, call.Http, headers));
+        }
+        catch (Exception failure) when (codec.ToError(failure) is { } error)
+        {
+            await seats.DelayIfThrottledAsync(call.Http);
+            return new() { Error = error };
+        }
     }
 
     private sealed record Call(int Index, MulticallItem Item, HttpContext Http)
     {
         /// <summary>Null if the method is unknown.</summary>
         public ICallCodec? Codec { get; set; }
+
+        /// <summary>Null if the method is unknown.</summary>
+        public RpcOptions? Rpc { get; set; }
 
         public ItemError? Rejection { get; set; }
 

@@ -3,8 +3,8 @@ using Sched.V1;
 namespace Sched.Server.Http;
 
 /// <summary>
-/// The results of a multicall that wait to be sent. They share a message, but none waits long for a slower call. Any
-/// thread may add results, and one task takes them.
+/// The results of a multicall that wait to be sent. They share a message, but none waits long for a slower call,
+/// and small ones go first. Any thread may add results, and one task takes them.
 /// </summary>
 /// <param name="count">The number of calls.</param>
 /// <param name="reserve">Charges this many unsent bytes to the client's quota. Returns an error if it is full.</param>
@@ -20,25 +20,25 @@ internal sealed class MulticallResults(int count, Func<MemoryReservation, long, 
 
     // Guards the fields below.
     private readonly Lock _lock = new();
-    private readonly Queue<(MulticallResult Result, MemoryReservation? Held)> _ready = new();
+    private readonly PriorityQueue<(MulticallResult Result, MemoryReservation? Held), int> _ready = new();
     private TaskCompletionSource _added = new();
     private int _takenCount;
     private long _unreservedBytes;
 
     /// <summary>
     /// A short request can have megabytes of results. One that exceeds the client's quota is replaced by a transient
-    /// error if its call can be repeated. The other calls have small responses.
+    /// error if its call only reads, because that error means "not applied". The other calls have small responses.
     /// </summary>
-    public void Add(MulticallResult result, bool isSafeToRepeat)
+    public void Add(MulticallResult result, bool isReadOnly)
     {
         TaskCompletionSource added;
         lock (_lock)
         {
             MemoryReservation? held = null;
-            if ((_unreservedBytes += result.Response.Length) > RequestMemoryGuard.MaxSmallRequestBytes)
+            if ((_unreservedBytes += result.CalculateSize()) > RequestMemoryGuard.MaxSmallRequestBytes)
             {
                 held = new MemoryReservation();
-                if (reserve(held, _unreservedBytes) is { } error && isSafeToRepeat)
+                if (reserve(held, _unreservedBytes) is { } error && isReadOnly)
                 {
                     result.Error = error.ToItemError();
                 }
@@ -46,7 +46,7 @@ internal sealed class MulticallResults(int count, Func<MemoryReservation, long, 
                 _unreservedBytes = 0;
             }
 
-            _ready.Enqueue((result, held));
+            _ready.Enqueue((result, held), result.CalculateSize());
             added = _added;
         }
 
@@ -70,7 +70,7 @@ internal sealed class MulticallResults(int count, Func<MemoryReservation, long, 
 
     public void Dispose()
     {
-        foreach (var (_, held) in _ready)
+        foreach (var ((_, held), _) in _ready.UnorderedItems)
         {
             held?.Dispose();
         }
@@ -82,11 +82,11 @@ internal sealed class MulticallResults(int count, Func<MemoryReservation, long, 
         var message = new MulticallResponse();
         lock (_lock)
         {
-            for (var bytes = 0; bytes < MaxMessageBytes && _ready.TryDequeue(out var next); _takenCount++)
+            for (var bytes = 0; bytes < MaxMessageBytes && _ready.TryDequeue(out var next, out var size); bytes += size)
             {
                 message.Results.Add(next.Result);
                 next.Held?.Dispose();
-                bytes += next.Result.Response.Length;
+                _takenCount++;
             }
 
             if (_ready.Count == 0)

@@ -12,9 +12,16 @@ namespace Sched.Server.Requests;
 /// </summary>
 internal sealed class AdmissionController
 {
+    /// <summary>
+    /// The calls of one class that a namespace's multicalls can have unfinished. Starting and rejecting a call takes no
+    /// seat, so they need the bound that the number of requests sets for lone calls.
+    /// </summary>
+    public const int MaxSharedCalls = 512;
+
     private readonly TimeProvider _time;
 
     // Indexed by class.
+    private readonly SeatPool[] _sharedCallPools;
     private readonly SeatPool[] _tenantPools;
     private readonly SeatPool[] _administratorPools;
     private readonly long[] _rejectedCounts;
@@ -27,6 +34,10 @@ internal sealed class AdmissionController
         _time = time;
         (_tenantPools, _administratorPools) = (CreatePools(), CreatePools());
         _rejectedCounts = new long[_tenantPools.Length];
+
+        // A call counts even while it waits, which must not delay other namespaces.
+        _sharedCallPools = Array.ConvertAll(
+            _tenantPools, _ => new SeatPool(MaxSharedCalls, time) { HasNoTotalLimit = true });
 
         SeatPool[] CreatePools() =>
             Array.ConvertAll(Enum.GetValues<AdmissionClass>(), each => new SeatPool(GetSeatsPerNamespace(each), time));
@@ -45,7 +56,7 @@ internal sealed class AdmissionController
         AdmissionClass.Submit => 1_024,
         AdmissionClass.Ack or AdmissionClass.Poll => 256,
         AdmissionClass.Output => 64,
-        AdmissionClass.Item or AdmissionClass.Cluster or AdmissionClass.Parse => 32,
+        AdmissionClass.Item or AdmissionClass.Cluster or AdmissionClass.Parse or AdmissionClass.Multicall => 32,
         AdmissionClass.Scan or AdmissionClass.Page => 4,
 
         // One rule can take two seconds.
@@ -76,7 +87,8 @@ internal sealed class AdmissionController
         }
         catch (Exception error) when (error is ThrottledException or OverloadedException)
         {
-            RecordRejection(seat);
+            seat.IsThrottled = true;
+            RecordRejection(seat.Namespace, seat.Class);
             throw;
         }
         finally
@@ -85,12 +97,37 @@ internal sealed class AdmissionController
         }
     }
 
+    /// <summary>
+    /// Waits until a multicall may start its calls of one class. Release one of the claim's seats as each call ends.
+    /// </summary>
+    /// <exception cref="ThrottledException">The namespace's queue is full.</exception>
+    public async ValueTask<SeatPool.Claim> AdmitSharedCallsAsync(
+        Seat multicall, AdmissionClass admissionClass, int count, CancellationToken token)
+    {
+        var claim = _sharedCallPools[(int)admissionClass].CreateClaim(multicall.CommandOwner, count);
+        if (claim.Pool.TryEnter(claim, mayReject: true, token) is not { } entering)
+        {
+            RecordRejection(multicall.Namespace, admissionClass);
+            throw new ThrottledException(multicall.Namespace, admissionClass);
+        }
+
+        if (entering != Task.CompletedTask)
+        {
+            // Leave the thread of the call that has ended, which must not wait for these.
+            await entering;
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+
+        return claim;
+    }
+
     /// <summary>Creates a seat that has not entered a class yet. The caller must release it after entering.</summary>
     public Seat CreateSeat(Caller caller) =>
         new(this, caller.Namespace ?? caller.Principal.FirstNamespace, caller.HasAdministratorSeats);
 
     public int CountWaiting(AdmissionClass admissionClass) =>
-        _tenantPools[(int)admissionClass].WaitingCount + _administratorPools[(int)admissionClass].WaitingCount;
+        _tenantPools[(int)admissionClass].WaitingCount + _administratorPools[(int)admissionClass].WaitingCount
+        + _sharedCallPools[(int)admissionClass].WaitingCount;
 
     /// <summary>The requests rejected since the node started, by admission or by the leader's queues.</summary>
     public long CountRejected(AdmissionClass admissionClass) => Volatile.Read(ref _rejectedCounts[(int)admissionClass]);
@@ -108,10 +145,9 @@ internal sealed class AdmissionController
         }
     }
 
-    private void RecordRejection(Seat seat)
+    private void RecordRejection(string ns, AdmissionClass admissionClass)
     {
-        seat.IsThrottled = true;
-        Interlocked.Increment(ref _rejectedCounts[(int)seat.Class]);
+        Interlocked.Increment(ref _rejectedCounts[(int)admissionClass]);
         lock (_rejectionsLock)
         {
             // A caller with a role in all namespaces can use any name. Those that are still throttled return at once.
@@ -120,7 +156,7 @@ internal sealed class AdmissionController
                 _lastRejectionByNamespace.Clear();
             }
 
-            _lastRejectionByNamespace[seat.Namespace] = (_time.GetTimestamp(), seat.Class);
+            _lastRejectionByNamespace[ns] = (_time.GetTimestamp(), admissionClass);
         }
     }
 }

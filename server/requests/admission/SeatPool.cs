@@ -32,6 +32,9 @@ internal sealed class SeatPool(int seatsPerNamespace, TimeProvider time)
     // turns nor owe them for the time in which nobody competed with it.
     private long _virtualTime;
 
+    /// <summary>If true, only each namespace's seats are limited, so no namespace waits for another.</summary>
+    public bool HasNoTotalLimit { get; init; }
+
     /// <summary>The number of requests that wait for seats.</summary>
     public int WaitingCount => Volatile.Read(ref _waitingCount);
 
@@ -93,8 +96,8 @@ internal sealed class SeatPool(int seatsPerNamespace, TimeProvider time)
         return turn;
     }
 
-    /// <summary>Returns the claim's seats, if it holds any.</summary>
-    public void Release(Claim claim)
+    /// <summary>Returns the claim's seats, if it holds any, but at most <paramref name="maxSeats"/>.</summary>
+    public void Release(Claim claim, int maxSeats = int.MaxValue)
     {
         List<TaskCompletionSource>? served;
         lock (_lock)
@@ -106,6 +109,12 @@ internal sealed class SeatPool(int seatsPerNamespace, TimeProvider time)
 
             var flow = _flows[claim.Namespace];
             Vacate(flow, claim);
+            if (claim.Seats > maxSeats)
+            {
+                claim.Seats -= maxSeats;
+                Occupy(flow, claim);
+            }
+
             RemoveIfIdle(flow);
             served = ServeWaitingFlows();
         }
@@ -126,7 +135,8 @@ internal sealed class SeatPool(int seatsPerNamespace, TimeProvider time)
     }
 
     // The last request may exceed a limit. A wide request would otherwise wait for ever behind narrow ones.
-    private bool HasRoom(Flow flow) => flow.HeldSeats < seatsPerNamespace && _heldSeats < 2 * seatsPerNamespace;
+    private bool HasRoom(Flow flow) =>
+        flow.HeldSeats < seatsPerNamespace && (HasNoTotalLimit || _heldSeats < 2 * seatsPerNamespace);
 
     private bool IsQueueFull(Flow flow) => flow.Arriving.First is { Value: var oldest }
         && (flow.Arriving.Count >= MaxQueuedRequests / _waitingFlows.Count
@@ -251,7 +261,7 @@ internal sealed class SeatPool(int seatsPerNamespace, TimeProvider time)
 
         public int Items => items;
 
-        public int Seats => seats;
+        public int Seats { get; set; } = seats;
 
         public bool IsSeated { get; set; }
 

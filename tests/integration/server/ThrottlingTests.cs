@@ -53,6 +53,26 @@ public sealed class ThrottlingTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Multicalls_start_a_limited_number_of_calls_in_each_class()
+    {
+        var tenant = await _node.TokenAsync("t", Role.Operate);
+        var multicall = (string method, int count) => tenant.SendAsync(
+            "POST /v1/multicall",
+            $"{{'calls': [{string.Join(',', Enumerable.Repeat($"{{'method': '{method}'}}", count))}]}}");
+        var release = TakeSeats(AdmissionClass.Scan, ScanSeats);
+        var queued = Task.WhenAll(Enumerable.Range(0, 3).Select(_ => multicall("GET /v1/queues", 256)));
+        await Eventually.Holds(
+            () => _node.Node.CountWaitingForSeats(AdmissionClass.Scan) == 512 + 1, "512 calls and a multicall wait");
+        _node.Node.MoveTo(_node.Node.Now + TimeSpan.FromSeconds(2));
+
+        Assert.Contains("OVERLOADED", (await multicall("GET /v1/queues", 1)).Text, StringComparison.Ordinal);
+        Assert.Contains("JOB_NOT_FOUND", (await multicall("GET /v1/jobs/absent", 1)).Text, StringComparison.Ordinal);
+
+        release();
+        Assert.All(await queued, static reply => Assert.Equal(200, reply.Status));
+    }
+
+    [Fact]
     public async Task A_thousand_long_polls_share_one_free_seat()
     {
         var tenant = await _node.TokenAsync("t", Role.Operate);

@@ -33,8 +33,12 @@ export interface AttemptParts {
 const REQUESTS = Symbol("requests");
 const LAZY_SIGNAL = {
   enumerable: true,
+  configurable: true,
   get(this: { [REQUESTS]: LeaseRequests }): AbortSignal {
     return this[REQUESTS].signal;
+  },
+  set(this: object, value: AbortSignal): void {
+    Object.defineProperty(this, "signal", { value, writable: true });
   },
 };
 

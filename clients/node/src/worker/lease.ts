@@ -109,7 +109,7 @@ export class Lease {
       const { cancelling } = await this.#services.transport.request<{ cancelling?: boolean }>(
         "POST",
         `/v1/leases/${this.#job.lease}`,
-        { body: { heartbeat: true, progress: this.#progress }, signal },
+        { body: { heartbeat: true, progress: this.#progress }, signal, isAlone: true },
       );
       if (cancelling) this.#onStop("CANCELLED");
     } catch (error) {

@@ -183,6 +183,10 @@ class Transport:
         # All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
         call_id = "" if method == "GET" else call_id or new_call_id()
         target = self._target_of(path)
+
+        # The calls of a rejected multicall are sent again, and a proxy can reject it after it has run.
+        is_idempotent = always_retry or _is_idempotent(method, path)
+        is_shared = is_idempotent and not (is_alone or wait)
         failures, resets, previous = 0, 0, None
         while True:
             may_bypass = prefers_leader and time.monotonic() < self._bypass_until
@@ -190,7 +194,7 @@ class Transport:
             until = min(time.monotonic() + RESPONSE_SECONDS, deadline) + wait
             call = Call(method, target, data, call_id, until, prefers_leader)
             try:
-                return await (self._send_alone(node, call) if is_alone or wait else self._multiplexer(node).send(call))
+                return await (self._multiplexer(node).send(call) if is_shared else self._send_alone(node, call))
             except SchedError as error:
                 # The load balancer that an unlisted leader bypasses may be what adds the API token.
                 if not (error.transient or (error.code == UNAUTHENTICATED and node not in self._nodes)):
@@ -198,7 +202,7 @@ class Transport:
                 self._fail_over(node)
                 if (resets := resets + may_be_size_reset(data, error)) == MAX_RESETS:
                     raise _too_large(node, "the connection was reset") from error
-                if not (always_retry or _is_idempotent(method, path) or _was_not_applied(error)):
+                if not (is_idempotent or _was_not_applied(error)):
                     message = f"The change may have been applied. Check before you retry. {error}"
                     raise SchedError(message, error.reason, error.metadata, error.code) from error
                 if previous is not None and isinstance(error.__cause__, TimeoutError) and time.monotonic() >= deadline:

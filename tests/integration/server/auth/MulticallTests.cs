@@ -44,12 +44,12 @@ public sealed class MulticallTests(AuthCluster cluster) : IClassFixture<AuthClus
             Call("GET /v1/nothing"), Call("nonsense"), Call("PUT /v1/jobs"), Call("POST /v1/jobs", "{'typo': 't'}"),
             Call("POST /v1/jobs", "{'type': ''}"), Call("GET /v1/jobs/a?wait=30s"), Call("GET /v1/jobs/a:watch"),
             Call("POST /v1/queues/q:poll"), Call("POST /v1/multicall", "{'calls': [{'method': 'GET /v1/queues'}]}"),
-            Call("GET /v1/queues"));
+            Call($"GET /v1/jobs/a?{new string('b', 8_192)}"), Call("GET /v1/queues"));
 
         Assert.Equal(
             [
                 "UNKNOWN_METHOD ", "UNKNOWN_METHOD ", "UNKNOWN_METHOD ", "UNKNOWN_FIELD typo", "INVALID_FIELD type",
-                .. Enumerable.Repeat("INVALID_FIELD method", 4), " ",
+                .. Enumerable.Repeat("INVALID_FIELD method", 5), " ",
             ],
             results.Select(static it => $"{it["error"]?["reason"]} {it["error"]?["fields"]?[0]?["path"]}"));
     }

@@ -83,21 +83,22 @@ public sealed class MultiplexerTests : IDisposable
     }
 
     [Fact]
-    public void After_a_lost_response_only_the_idempotent_calls_are_repeated_with_their_numbers()
+    public void Only_idempotent_calls_share_a_request_and_they_are_repeated_with_their_numbers()
     {
         _ = Get("a");
         _ = Jobs.CancelJobsAsync(new() { Ids = { "b" } }, cancellationToken: Never);
-        var requeue = Jobs.RequeueJobsAsync(new() { Ids = { "c" } }, cancellationToken: Never).ResponseAsync;
-        var lost = _cluster.NextCall();
+        _ = Jobs.RequeueJobsAsync(new() { Ids = { "c" } }, cancellationToken: Never);
+        var lost = new[] { _cluster.NextCall(), _cluster.NextCall() }
+            .Single(static call => call.Request<object>() is not V1.RequeueJobsRequest);
 
         lost.Answer.SetException(new RpcException(new Status(StatusCode.Unavailable, "The connection was reset.")));
 
-        Assert.Equal(ErrorCode.Unavailable, Assert.Throws<SchedException>(() => _pump.Run(requeue)).Code);
+        _pump.RunAll();
         _clock.Advance(TimeSpan.FromSeconds(1));
         var sent = lost.Request<V1.MulticallRequest>().Calls;
-        Assert.Equal(3, sent.Select(static call => call.Number).Distinct().Count());
+        Assert.Equal(2, sent.Select(static call => call.Number).Distinct().Count());
         Assert.Equal(
-            sent.Take(2).OrderBy(static call => call.Number),
+            sent.OrderBy(static call => call.Number),
             _cluster.NextCall().Request<V1.MulticallRequest>().Calls.OrderBy(static call => call.Number));
     }
 

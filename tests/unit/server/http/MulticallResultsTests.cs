@@ -24,35 +24,35 @@ public sealed class MulticallResultsTests
     {
         using var results = Create(count: 3);
         var first = Take(results);
-        results.Add(Result(2), isSafeToRepeat: true);
+        results.Add(Result(2), isReadOnly: true);
         _pump.RunAll();
-        results.Add(Result(0), isSafeToRepeat: true);
+        results.Add(Result(0), isReadOnly: true);
         _pump.RunAll();
         Assert.False(first.IsCompleted);
 
         _time.Advance(MulticallResults.MaxDelay);
-        Assert.Equal([2, 0], _pump.Run(first)!.Results.Select(static result => result.Index));
+        Assert.Equal([0, 2], _pump.Run(first)!.Results.Select(static result => result.Index).Order());
 
-        results.Add(Result(1), isSafeToRepeat: true);
+        results.Add(Result(1), isReadOnly: true);
         _allCalls.SetResult();
         Assert.Equal(1, Assert.Single(_pump.Run(Take(results))!.Results).Index);
         Assert.Null(_pump.Run(Take(results)));
     }
 
     [Fact]
-    public void Beyond_the_quota_only_the_results_of_repeatable_calls_become_errors()
+    public void Beyond_the_quota_only_the_results_of_reads_become_errors_and_small_results_go_first()
     {
         using var results = Create(count: 4);
         for (var index = 0; index < 4; index++)
         {
-            results.Add(Result(index, LargeBytes), isSafeToRepeat: index < 3);
+            results.Add(Result(index, LargeBytes), isReadOnly: index < 3);
         }
 
         _allCalls.SetResult();
         MulticallResponse[] messages = [_pump.Run(Take(results))!, _pump.Run(Take(results))!];
 
         Assert.Equal(
-            [(LargeBytes, null), (LargeBytes, null), (0, "OVERLOADED"), (LargeBytes, null)],
+            [(0, "OVERLOADED"), (LargeBytes, null), (LargeBytes, null), (LargeBytes, null)],
             messages.SelectMany(static each => each.Results)
                 .Select(static it => (it.Response.Length, it.Error?.Reason)));
         Assert.True(_quota.TryAcquire("client", _quota.MaxPerClient));
@@ -63,7 +63,7 @@ public sealed class MulticallResultsTests
     {
         using (var results = Create(count: 1))
         {
-            results.Add(Result(0, LargeBytes), isSafeToRepeat: true);
+            results.Add(Result(0, LargeBytes), isReadOnly: true);
             Assert.False(_quota.TryAcquire("client", _quota.MaxPerClient));
         }
 

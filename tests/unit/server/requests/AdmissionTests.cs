@@ -40,6 +40,24 @@ public sealed class AdmissionTests
     }
 
     [Fact]
+    public async Task Shared_calls_wait_only_for_unfinished_ones_of_their_own_namespace_and_class()
+    {
+        Task<SeatPool.Claim> Admit(string ns, AdmissionClass admissionClass) => _admission.AdmitSharedCallsAsync(
+            new Seat(_admission, ns, isAdministrator: false), admissionClass, 256, CancellationToken.None).AsTask();
+        Task<SeatPool.Claim>[] admitted =
+            [.. "aabbcc".Select(ns => Admit($"{ns}", Calendar)), Admit("a", AdmissionClass.Ack)];
+        var waiting = Admit("a", Calendar);
+        Assert.All(admitted, static each => Assert.True(each.IsCompleted));
+        Assert.Equal(1, _admission.CountWaiting(Calendar));
+
+        var claim = await admitted[0];
+        claim.Pool.Release(claim, maxSeats: 1);
+
+        Assert.Equal((0, 255, true), (_admission.CountWaiting(Calendar), claim.Seats, claim.IsSeated));
+        await waiting;
+    }
+
+    [Fact]
     public void Namespaces_that_compete_get_equal_time_rather_than_equal_turns()
     {
         Send("stuck", count: 2);

@@ -41,9 +41,11 @@ internal sealed class Multiplexer(CallInvoker node, SerialExecutor executor, Tim
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
-        // Submissions share requests in their own way, which is faster.
+        // Submissions share requests in their own way, which is faster. The calls of a rejected multicall are sent
+        // again, and a proxy can reject it after it has run.
         if (!MayShare || request is V1.SubmitJobRequest or V1.SubmitJobsRequest || request is not IMessage message
             || V1.RpcOptions.Find(context.Method.FullName) is not { } rpc || !rpc.MayShareRequest(message)
+            || !rpc.IsSafeToRepeat(message)
             || context.Options.Headers?.Any(static each => each.Key is not (CallHeaders.Client or CallHeaders.Number))
                 == true
             || message.CalculateSize() is var bytes && bytes > MaxCallBytes)
@@ -63,7 +65,7 @@ internal sealed class Multiplexer(CallInvoker node, SerialExecutor executor, Tim
             static _ => Status.DefaultSuccess, static _ => [], static _ => { }, call);
     }
 
-    // The request had no effect, and its calls may succeed alone.
+    // The request's calls may succeed alone.
     private static bool IsRejection(SchedException error) => Errors.IsTooLarge(error) || error is
     {
         IsTransient: false,

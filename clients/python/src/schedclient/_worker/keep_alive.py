@@ -59,7 +59,7 @@ class KeepAlive:
     async def _renew(self, session: str, slots: int) -> None:
         with contextlib.suppress(SchedError):  # Polls and heartbeats report the same failure.
             path = f"/v1/sessions/{session}:renew"
-            await self._transport.call("POST", path, {"slots": slots}, timeout=self._interval)
+            await self._transport.call("POST", path, {"slots": slots}, timeout=self._interval, is_alone=True)
 
     def _send(self, message: object) -> None:
         if self._process is not None and self._process.stdin is not None:

@@ -177,9 +177,8 @@ class Lease:
         sent_at, body = time.monotonic(), {"heartbeat": True}
         progress = self.progress
         try:
-            response = await self._transport.call(
-                "POST", self._path, body | ({"progress": asdict(progress)} if progress else {}), timeout=RETRY_SECONDS
-            )
+            request = body | ({"progress": asdict(progress)} if progress else {})
+            response = await self._transport.call("POST", self._path, request, timeout=RETRY_SECONDS, is_alone=True)
         except SchedError as error:
             # A suspension ends the lease, and its response may arrive after this one.
             if self.is_suspended or (self._may_be_suspended and error.reason in LOST_REASONS):
