@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
@@ -26,6 +27,7 @@ internal sealed class MulticallEndpoint(
     // The invoker also serves this endpoint, so the constructor cannot receive it.
     private InProcessInvoker Invoker => field ??= services.GetRequiredService<InProcessInvoker>();
 
+    [SuppressMessage("Reliability", "CA2025", Justification = "The finally block awaits the calls.")]
     public override async Task Multicall(
         MulticallRequest request, IServerStreamWriter<MulticallResponse> responseStream, ServerCallContext context)
     {

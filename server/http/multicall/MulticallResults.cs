@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Sched.V1;
 
 namespace Sched.Server.Http;
@@ -29,6 +30,7 @@ internal sealed class MulticallResults(int count, Func<MemoryReservation, long, 
     /// A short request can have megabytes of results. One that exceeds the client's quota is replaced by a transient
     /// error if its call only reads, because that error means "not applied". The other calls have small responses.
     /// </summary>
+    [SuppressMessage("Reliability", "CA2000", Justification = "The queue owns the reservation.")]
     public void Add(MulticallResult result, bool isReadOnly)
     {
         TaskCompletionSource added;
