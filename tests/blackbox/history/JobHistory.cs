@@ -129,6 +129,10 @@ internal sealed class JobHistory(string id)
         ? job.History.Select(static lease => lease.FencingToken).Append(job.FencingToken).Where(static each => each > 0)
         : [];
 
+    /// <summary>Whether a response of GetJob shows that the job waits for its unique key's previous job.</summary>
+    public static bool WaitsForUniqueKey(Job job) =>
+        job.WaitReason.Contains("which has the same unique key", StringComparison.Ordinal);
+
     /// <summary>The job that a read found. After a job's retention, its batch keeps only its outcome.</summary>
     public static Job? FoundBy(Call read) => read.Response is Job { Spec.Queue.Length: > 0 } job ? job : null;
 

@@ -172,7 +172,7 @@ internal sealed class Observations
                 && bulk.Id == request.Id && (bulk.Requeue is null || bulk.Rejected == 0));
 
             // Children and follow-ups inherit the label, and may have existed in time.
-            foreach (var job in Jobs.Where(job => job.Spec.Labels.GetValueOrDefault(Labels.Group) == group
+            foreach (var job in Jobs.Where(job => GroupOf(job) == group
                 && (job.Submissions is [] || job.Submissions[0].Call.Start < last.End)))
             {
                 var isSelected = done is not null && job.Accepted < first.Start;
@@ -188,6 +188,12 @@ internal sealed class Observations
             }
         }
     }
+
+    // A deleted child no longer shows the label that it has inherited.
+    private string? GroupOf(JobHistory job) => job is { Final.Deleted: true, Origin: { } origin }
+        && Find(origin.Parent) is { } parent
+        ? GroupOf(parent)
+        : job.Spec.Labels.GetValueOrDefault(Labels.Group);
 
     private void NoteCancelRequests()
     {

@@ -20,6 +20,9 @@ internal static class ChildRules
         var different =
             from parent in seen.Jobs
             from child in parent.Children
+
+            // A deleted job no longer shows its content.
+            where child.Final is not { Deleted: true }
             let difference = !IsInScript(child) ? "a payload that is not in the script of"
                 : child.Key != parent.Key ? "another key than"
                 : parent.Final is { Deleted: false } final && child.Spec.Priority != final.Spec.Priority

@@ -39,12 +39,20 @@ internal static class LifecycleRules
 
         // DependencyRules.NotStranded checks that the dependencies still hold it, and CapacityRule.Drains the rest.
         _ when job.IsHeld || job.WaitsWithoutTimeout => true,
+        { State: JobState.Scheduled } when FindHolderOfUniqueKey(job, seen) is { } holder => MustWait(holder, seen),
         { State: JobState.Scheduled } final => final.DueAt.ToDateTimeOffset() is var due
             && due > job.FinalRead!.Start && due < job.FinalRead.Start.AddYears(1),
         { State: JobState.Ready } final => seen.Find(final.Behind) is { } head
             && (head.IsFailed ? final.Spec.Queue == Queues.Block : head.Final?.State == JobState.Scheduled),
         _ => false,
     };
+
+    // The older job for which this one waits.
+    private static JobHistory? FindHolderOfUniqueKey(JobHistory job, Observations seen) => seen.Jobs.FirstOrDefault(
+        other => other.IsUnfinished && other.Final!.SubmittedAt < job.Final!.SubmittedAt
+            && job.Spec.Unique is { } unique && other.Spec.Unique?.Key == unique.Key
+            && JobHistory.WaitsForUniqueKey(job.Final)
+            && job.Final.WaitReason.Contains($"'{other.Id}'", StringComparison.Ordinal));
 
     private static bool IsExplained(JobHistory job, Observations seen) => job.Final!.State switch
     {

@@ -67,14 +67,15 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
     private bool IsDueSoon(Job job) =>
         job.State == JobState.Scheduled && job.DueAt?.ToDateTimeOffset() < app.History.Now() + SettleTimeout;
 
-    // A dependent stays scheduled past its due time, and only GetJob shows whether its dependencies still hold it.
+    // A job stays scheduled past its due time while its dependencies or its unique key's previous job hold it, which
+    // only GetJob shows.
     private async Task<Job?> FindDueSoonAsync(Job[] listed)
     {
         foreach (var job in listed.Where(IsDueSoon).OrderBy(static job => job.Spec.After is not null))
         {
-            if (job.Spec.After is null
+            if (job.Spec is { After: null, Unique: null }
                 || (await app.RetryAsync(new GetJobRequest { Id = job.Spec.Id })).Response is not Job read
-                || !JobHistory.WaitsForDependencies(read))
+                || !(JobHistory.WaitsForDependencies(read) || JobHistory.WaitsForUniqueKey(read)))
             {
                 return job;
             }

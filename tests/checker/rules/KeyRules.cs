@@ -5,12 +5,15 @@ namespace Sched.Tests.Checker.Rules;
 
 /// <summary>
 /// Checks versioned operations on unique keys (P15): exactly those with a new highest version apply, and the job of an
-/// earlier version gets no further lease unless an operator requeues it, or it regains its key.
+/// earlier version gets no further lease unless an operator requeues it, it regains its key, or it has saved state or
+/// children and no cancel has followed.
 /// </summary>
 internal sealed class KeyRules(JobTable jobs, Counts counts)
 {
     private readonly Dictionary<string, KeyOperation> _newest = new(StringComparer.Ordinal);
     private readonly HashSet<long> _outdatedRuns = [];
+    private readonly HashSet<long> _begunRuns = [];
+    private readonly HashSet<long> _cancelledRuns = [];
 
     // For the run of each key's highest version: the runs of the earlier sets since the key's last cancel.
     private readonly Dictionary<long, List<long>> _olderRunsByNewestRun = [];
@@ -39,7 +42,15 @@ internal sealed class KeyRules(JobTable jobs, Counts counts)
                 Check(operation);
                 break;
             case LeaseGranted granted:
-                Rule.Hold("P15", !_outdatedRuns.Contains(granted.Seq), $"{granted} follows a newer version.");
+                var mayFinish = _begunRuns.Contains(granted.Seq) && !_cancelledRuns.Contains(granted.Seq);
+                Rule.Hold(
+                    "P15", mayFinish || !_outdatedRuns.Contains(granted.Seq), $"{granted} follows a newer version.");
+                break;
+            case StateSaved saved when jobs.FindLease(saved.Token) is { } lease:
+                _begunRuns.Add(lease.Run.Seq);
+                break;
+            case LeaseSuspended suspended when jobs.FindLease(suspended.Token) is { } lease:
+                _begunRuns.Add(lease.Run.Seq);
                 break;
             case RunRequeued requeued:
                 _outdatedRuns.Remove(requeued.Seq);
@@ -69,6 +80,7 @@ internal sealed class KeyRules(JobTable jobs, Counts counts)
             older = _olderRunsByNewestRun.Remove(newest.Seq, out var earlier) ? earlier : older;
             _outdatedRuns.UnionWith([newest.Seq, .. older.Where(_regainedRuns.Remove)]);
             older.Add(newest.Seq);
+            _cancelledRuns.UnionWith(operation.Seq == 0 ? older : []);
         }
 
         _olderRunsByNewestRun[operation.Seq] = older;

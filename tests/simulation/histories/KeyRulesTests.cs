@@ -47,6 +47,18 @@ public sealed class KeyRulesTests
         AssertViolation(new LeaseGranted(8, 2, "s", 2, 0));
     }
 
+    [Fact]
+    public void A_job_with_saved_state_outlives_a_newer_set_but_not_a_cancel()
+    {
+        SetTwice(RunState.Ready, RunState.Scheduled);
+        _jobs.Add(new LeaseFacts(_jobs.RunOf(8), token: 1, "s", attempt: 1, runTimeoutMs: 0));
+        _rules.Check(new StateSaved(1, 1, "saved", Suspends: false));
+        _rules.Check(new LeaseGranted(8, 2, "s", 2, 0));
+
+        _rules.Check(new KeyOperation("k", 5, ResultCode.Done, Seq: 0, SteadyMs: 0));
+        AssertViolation(new LeaseGranted(8, 3, "s", 3, 0));
+    }
+
     // Sets the runs 8 and 9, and then finishes run 9.
     private void SetTwice(RunState older, RunState newer)
     {
