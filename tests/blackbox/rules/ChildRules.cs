@@ -17,11 +17,11 @@ internal static class ChildRules
             from same in parent.Children.GroupBy(static child => child.Origin)
             where same.Count() > 1 + parent.StartOvers.Count()
             select new Finding($"The child {same.Key} was created twice.", [parent, .. same]);
+
+        // A deleted job no longer shows its content.
         var different =
             from parent in seen.Jobs
             from child in parent.Children
-
-            // A deleted job no longer shows its content.
             where child.Final is not { Deleted: true }
             let difference = !IsInScript(child) ? "a payload that is not in the script of"
                 : child.Key != parent.Key ? "another key than"
