@@ -231,8 +231,8 @@ internal sealed class ForwardingInterceptor(LeaderRouter route, TokenLookup toke
         return await call.ResponseAsync;
     }
 
-    // Puts the leader's address in a response header, so that the client can send its next request there directly.
-    private static void SetLeaderHeader(ServerCallContext context, PeerLink leader)
+    /// <summary>Names the leader in a response header, so that the client can send its next request there.</summary>
+    public static void SetLeaderHeader(ServerCallContext context, PeerLink leader)
     {
         if (leader.LastReport is { ApiAddress.Length: > 0 } report)
         {

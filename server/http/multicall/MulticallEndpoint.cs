@@ -16,7 +16,7 @@ namespace Sched.Server.Http;
 /// </summary>
 internal sealed class MulticallEndpoint(
     IServiceProvider services, Replica node, RequestMemoryGuard memory, RequestRecorder recorder, SeatInterceptor seats,
-    ParseLimiter parsing, TimeProvider time) : MulticallService.MulticallServiceBase
+    ParseLimiter parsing, LeaderRouter route, TimeProvider time) : MulticallService.MulticallServiceBase
 {
     // The contexts and tasks of a running call.
     private const int BytesPerCall = 4 * 1024;
@@ -56,7 +56,12 @@ internal sealed class MulticallEndpoint(
         {
             while (await results.TakeAsync(running) is { } ready)
             {
-                CopyLeaderHeaders(calls, ready, http.Response);
+                // The headers leave with the first result, which may be that of a call that was not forwarded.
+                if (!http.Response.HasStarted && route.ResolveRemoteLeader() is var (leader, _))
+                {
+                    ForwardingInterceptor.SetLeaderHeader(context, leader);
+                }
+
                 await responseStream.WriteAsync(ready, CancellationToken.None);
             }
         }
@@ -98,21 +103,6 @@ internal sealed class MulticallEndpoint(
         var features = new FeatureCollection(shared.Features);
         features.Set<IHttpResponseFeature>(new HttpResponseFeature());
         return new DefaultHttpContext(features);
-    }
-
-    // A follower's calls name the leader.
-    private static void CopyLeaderHeaders(Call[] calls, MulticallResponse ready, HttpResponse response)
-    {
-        foreach (var result in response.HasStarted ? [] : ready.Results)
-        {
-            var headers = calls[result.Index].Http.Response.Headers;
-            if (headers.TryGetValue(NodeHeaders.Leader, out var leader))
-            {
-                response.Headers[NodeHeaders.Leader] = leader;
-                response.Headers[NodeHeaders.ClusterId] = headers[NodeHeaders.ClusterId];
-                return;
-            }
-        }
     }
 
     // Each class waits by itself, so that a backlog of reads delays no save.

@@ -37,6 +37,16 @@ public sealed class MulticallTests(AuthCluster cluster) : IClassFixture<AuthClus
     }
 
     [Fact]
+    public async Task A_follower_names_the_leader_even_if_the_first_result_was_not_forwarded()
+    {
+        var (_, headers) = await CallAsync(
+            await FindNodeAsync(isLeader: false), await cluster.TokenAsync("denied", Role.Read),
+            Call("GET /v1/tokens"));
+
+        Assert.True(headers.Contains("sched-leader"));
+    }
+
+    [Fact]
     public async Task A_call_that_cannot_be_served_fails_alone()
     {
         var (results, _) = await CallAsync(
