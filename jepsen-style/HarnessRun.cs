@@ -83,10 +83,11 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
         return StartAsync(_cluster, cancellation);
     }
 
-    /// <summary>Starts three nodes with TLS and API tokens, each on a <see cref="LimitedDisk"/>.</summary>
+    /// <summary>Starts three nodes, each on a <see cref="LimitedDisk"/>.</summary>
     /// <param name="memoryBytes">Each node's memory limit, including its page cache.</param>
+    /// <param name="requiresTls">Whether the nodes require TLS and API tokens.</param>
     public async Task<LocalCluster> StartOnLimitedDisksAsync(
-        long memoryBytes, long expectedJobs, CancellationToken cancellation)
+        long memoryBytes, long expectedJobs, CancellationToken cancellation, bool requiresTls = true)
     {
         _cluster = NewLargeCluster(nodes: 3, expectedJobs);
         foreach (var node in _cluster.Nodes)
@@ -94,7 +95,7 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
             node.Disk = await LimitedDisk.AttachAsync(node, memoryBytes);
         }
 
-        return await StartAsync(_cluster.RequireTls(), cancellation);
+        return await StartAsync(requiresTls ? _cluster.RequireTls() : _cluster, cancellation);
     }
 
     /// <summary>Starts nodes that require API tokens, after configuring each with the given action.</summary>

@@ -1,3 +1,4 @@
+using Sched.ClusterBench.Backlog;
 using Sched.ClusterBench.Changes;
 using Sched.ClusterBench.Isolation;
 using Sched.ClusterBench.Peers;
@@ -40,7 +41,7 @@ internal static class BenchCommand
         ["schedules"] = new(ScheduleSpikeBenchmark.MeasureAsync, ["--schedules", .. DueWorkers.OptionNames]),
         ["dashboard"] = new(DashboardBenchmark.MeasureAsync, "--jobs", "--keys", "--schedules"),
         ["year"] = new(YearSoakTest.MeasureAsync, "--days"),
-        ["backlog"] = new(BacklogBenchmark.MeasureAsync, "--jobs", "--rate", "--settle-secs", "--request-span-secs"),
+        ["backlog"] = new(BacklogBenchmark.MeasureAsync, BacklogBenchmark.OptionNames),
         ["waiting"] = new(WaitingJobs.MeasureAsync, "--jobs", "--fill-mins", "--spike"),
     };
 

@@ -42,8 +42,10 @@ const string Usage = """
       year [--days 365]                     soak test with daily restarts, clock skew and address changes
       waiting [--jobs 100000000] [--fill-mins 60] [--spike 1000000]
           One node's memory, disk, restart time and throughput, empty and with a backlog.
-      backlog [--jobs 30000000] [--rate 2000] [--settle-secs 10] [--request-span-secs 50]
-          A failover, a restart and the replacement of a node, on three nodes with a backlog.
+      backlog [--jobs 100000000] [--keys 0] [--payload-bytes 20] [--rate 10000] [--steady-secs 120] [--settle-secs 20]
+              [--memory-mb 6500] [--phases steady,failover,spike]
+          A constant load on three nodes with a backlog and limited disks. Requires root, unless --memory-mb is 0,
+          which removes all limits. Further phases: replacement, rewrite, restore.
     FAIRNESS: [--keys 0] [--key-order round-robin|grouped]
     WORKERS: [--lead-secs 10] [--workers 3] [--slots 16] [--prefetch N] [--limit-secs 120]
 
