@@ -35,7 +35,7 @@ public readonly unsafe record struct ListPrefix
         {
             var tickets = Chunk.Tickets((Chunk*)chunk, start);
             tickets = tickets[..(int)Math.Min(tickets.Length, left)];
-            output.Write(MemoryMarshal.AsBytes(tickets));
+            ExtentOutput.Write(output, MemoryMarshal.AsBytes(tickets));
             left -= tickets.Length;
             start = 0;
             chunk = left > 0 ? (nint)((Chunk*)chunk)->Next : 0;

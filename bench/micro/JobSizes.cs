@@ -26,6 +26,8 @@ internal static class JobSizes
         ("waiting job with a server-assigned ID", Jobs, static (feeder, count) =>
             AddWaiting(feeder, count, static () => new NewJob())),
         ("waiting job", Jobs, static (feeder, count) => AddWaiting(feeder, count, NewJob)),
+        ("waiting job with one of 1,000 keys", Jobs, static (feeder, count) => AddWaiting(
+            feeder, count, static () => NewJob() with { Spec = NewJob().Spec with { Key = NewSharedKey() } })),
         ("waiting job with a distinct key", Jobs, static (feeder, count) =>
             AddWaiting(feeder, count, static () => NewJob() with { Spec = NewJob().Spec with { Key = NewId() } })),
         ("running job", Jobs, AddRunning),
@@ -98,6 +100,8 @@ internal static class JobSizes
     private static NewJob NewJob() => new() { Id = NewId() };
 
     private static byte[] NewId() => Encoding.UTF8.GetBytes(Guid.NewGuid().ToString());
+
+    private static byte[] NewSharedKey() => Encoding.UTF8.GetBytes($"key-{Random.Shared.Next(1_000)}");
 
     private static void AddWaiting(EntryFeeder feeder, int count, Func<NewJob> newJob)
     {

@@ -32,15 +32,26 @@ public sealed class HostSnapshot : IDisposable
     /// <summary>The bytes copied so far by copy-on-write for this snapshot.</summary>
     public long CopyOnWriteBytes => _engineSnapshot.CopyOnWriteBytes;
 
+    /// <inheritdoc cref="EngineSnapshot.MayReferToExtents"/>
+    public bool MayReferToExtents => _engineSnapshot.MayReferToExtents;
+
     /// <summary>Writes the snapshot. May run on any thread.</summary>
-    public void WriteTo(Stream output)
+    /// <param name="output">Receives the snapshot.</param>
+    /// <param name="storeExtent">If given, it stores tickets and rows elsewhere, and the output refers to them.</param>
+    public void WriteTo(Stream output, Func<ReadOnlySpan<byte>, ExtentReference>? storeExtent = null)
     {
         var writer = new SnapshotWriter(output);
         writer.Write(HostSectionKind, content => content.Write(_indexAndTermBytes));
         foreach (var section in EngineSnapshot.Sections)
         {
             var kind = GetSectionKind(section) with { Version = _engineSnapshot.GetSectionLabel(section) };
-            writer.Write(kind, content => _engineSnapshot.WriteSection(section, content));
+
+            // An older build must be able to read the feature level, which is in the cluster's section.
+            Action<ReadOnlySpan<byte>>? writeExtent = storeExtent is null || section == EngineSection.Cluster
+                ? null
+                : extent => writer.WriteReference(storeExtent(extent));
+            writer.Write(
+                kind, content => _engineSnapshot.WriteSection(section, content, writeExtent), writeExtent is not null);
         }
 
         writer.Finish();

@@ -26,7 +26,7 @@ internal sealed class BatchHandler(
 
         var optionSlot = -1;
         if (open.Run != 0 && !(runs.TryGetOptionSlot(open.Run, out optionSlot)
-            && queues[runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId].NamespaceNumber == ns.Number
+            && queues[runs.OptionRows[optionSlot].Options.OriginalQueueId].NamespaceNumber == ns.Number
             && (batches.FindByJob(open.Run) is not { } other || other.Number == open.Run)))
         {
             return Result.FromCode(ResultCode.BatchNotFound);
@@ -51,7 +51,7 @@ internal sealed class BatchHandler(
         }
 
         return optionSlot >= 0
-            ? OpenForScheduleRun(open, ns, name, in runs.OptionRows.GetReadOnly(optionSlot).Options)
+            ? OpenForScheduleRun(open, ns, name, runs.OptionRows[optionSlot].Options)
             : Open(open, ns, name);
     }
 

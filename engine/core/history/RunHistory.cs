@@ -90,7 +90,7 @@ internal sealed partial class RunHistory(
         AdvanceOutcomeCounters(queue, outcome.State);
         if (runs.TryGetOptionSlot(outcome.Seq, out var optionSlot))
         {
-            ref readonly var row = ref runs.OptionRows.GetReadOnly(optionSlot);
+            var row = runs.OptionRows[optionSlot];
             outcome = outcome with { HasOnSuccess = row.Options.HasOnSuccess, HasOnDead = row.Options.HasOnDead };
         }
 

@@ -143,5 +143,11 @@ public static class RuleTable
 
         /// <summary>History pages have key tags, and a finished parent has a record of its children.</summary>
         public bool IndexesKeysAndChildren => rules >= Rules.Rc3;
+
+        /// <summary>A snapshot's tickets and rows can be in segment files, which checkpoints share.</summary>
+        public bool SharesCheckpointFiles => rules >= Rules.Rc3;
+
+        /// <summary>A node can rewrite its store into a subdirectory.</summary>
+        public bool RewritesStores => rules >= Rules.Rc3;
     }
 }

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
+using Sched.Wheel;
 
 namespace Sched.Engine;
 
-/// <summary>A row that is found by a positive key. The key of a free slot is 0.</summary>
+/// <summary>A row that is found by a sequence number. The key of a free slot is 0.</summary>
 internal interface IKeyedRow
 {
     long Key { get; }
@@ -16,7 +17,10 @@ internal interface IKeyedRow
 internal sealed class RowIndex<T>(PagedTable<T> rows) : IDisposable
     where T : unmanaged, IKeyedRow
 {
-    private readonly SeqIndex _slotByKey = new();
+    // Each range of keys has its own hash index, whose entries therefore take 8 bytes instead of 12.
+    private const int RangeBits = 30;
+
+    private readonly List<SeqIndex<int>?> _slotByKeyByRange = [];
     private int _lastSlot;
 
     /// <summary>The number of lookups that needed the hash index.</summary>
@@ -25,7 +29,7 @@ internal sealed class RowIndex<T>(PagedTable<T> rows) : IDisposable
     public bool TryGetSlot(long key, out int slot)
     {
         slot = -1;
-        if (rows.Count == 0 || key <= 0)
+        if (rows.Count == 0 || key is <= 0 or > Ticket.MaxSeq)
         {
             return false;
         }
@@ -38,18 +42,36 @@ internal sealed class RowIndex<T>(PagedTable<T> rows) : IDisposable
     /// <summary>Indexes a new row, as soon as its key is set.</summary>
     public void Add(int slot)
     {
-        _slotByKey.Add(rows.GetReadOnly(slot).Key, slot);
+        var key = rows.GetReadOnly(slot).Key;
+        Invariant.Holds(key is > 0 and <= Ticket.MaxSeq);
+        while (GetRange(key) >= _slotByKeyByRange.Count)
+        {
+            _slotByKeyByRange.Add(null);
+        }
+
+        (_slotByKeyByRange[GetRange(key)] ??= new SeqIndex<int>()).Add(GetKeyInRange(key), slot);
         _lastSlot = slot;
     }
 
     /// <summary>Removes a row from the index and from the table.</summary>
     public void RemoveRow(int slot)
     {
-        _slotByKey.Remove(rows.GetReadOnly(slot).Key);
+        var key = rows.GetReadOnly(slot).Key;
+        var slotByKey = _slotByKeyByRange[GetRange(key)]!;
+        slotByKey.Remove(GetKeyInRange(key));
         rows.Remove(slot);
+        if (slotByKey.Count == 0 && GetRange(key) < _slotByKeyByRange.Count - 1)
+        {
+            slotByKey.Dispose();
+            _slotByKeyByRange[GetRange(key)] = null;
+        }
     }
 
-    public void Dispose() => _slotByKey.Dispose();
+    public void Dispose() => _slotByKeyByRange.ForEach(static slotByKey => slotByKey?.Dispose());
+
+    private static int GetRange(long key) => (int)(key >> RangeBits);
+
+    private static int GetKeyInRange(long key) => (int)(key & ((1 << RangeBits) - 1)) + 1;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool HasKey(int slot, long key) => slot < rows.Capacity && rows.GetReadOnly(slot).Key == key;
@@ -57,6 +79,7 @@ internal sealed class RowIndex<T>(PagedTable<T> rows) : IDisposable
     private int FindByHash(long key)
     {
         HashLookupCount++;
-        return _slotByKey.TryGetSlot(key, out var slot) ? slot : -1;
+        var slotByKey = GetRange(key) < _slotByKeyByRange.Count ? _slotByKeyByRange[GetRange(key)] : null;
+        return slotByKey is not null && slotByKey.TryGetSlot(GetKeyInRange(key), out var slot) ? slot : -1;
     }
 }

@@ -1,10 +1,16 @@
+using System.Numerics;
+
 namespace Sched.Engine;
+
+/// <inheritdoc cref="SeqIndex{TKey}"/>
+internal sealed class SeqIndex : SeqIndex<long>;
 
 /// <summary>
 /// Maps a positive key, such as a sequence number or fencing token, to a slot. Resizing is incremental, so no single
 /// operation is slow. It cannot be enumerated, because the order would differ between nodes.
 /// </summary>
-internal sealed class SeqIndex : IDisposable
+internal class SeqIndex<TKey> : IDisposable
+    where TKey : unmanaged, IBinaryInteger<TKey>
 {
     private const int MinBucketCount = 64;
 
@@ -12,10 +18,10 @@ internal sealed class SeqIndex : IDisposable
     // sixteen buckets per operation empties the old table long before the next resize.
     private const int BucketsMigratedPerChange = 16;
 
-    private SeqIndexTable _table = new(MinBucketCount);
+    private SeqIndexTable<TKey> _table = new(MinBucketCount);
 
     // The previous table during a resize; otherwise null.
-    private SeqIndexTable? _drainingTable;
+    private SeqIndexTable<TKey>? _drainingTable;
 
     public int Count => _table.Count + (_drainingTable?.Count ?? 0);
 
@@ -25,23 +31,23 @@ internal sealed class SeqIndex : IDisposable
     /// <summary>The total number of buckets migrated from old hash tables during resizes.</summary>
     public long MigratedBucketCount { get; private set; }
 
-    public bool TryGetSlot(long key, out int slot)
+    public bool TryGetSlot(TKey key, out int slot)
     {
         slot = -1;
-        return key > 0 && (_table.TryGetSlot(key, out slot)
+        return key > TKey.Zero && (_table.TryGetSlot(key, out slot)
             || (_drainingTable is not null && _drainingTable.TryGetSlot(key, out slot)));
     }
 
-    public void Add(long key, int slot)
+    public void Add(TKey key, int slot)
     {
-        Invariant.Holds(key > 0);
+        Invariant.Holds(key > TKey.Zero);
         MigrateBuckets();
         ResizeIfNeeded();
         _table.Add(key, slot);
     }
 
     /// <summary>Removes a key, which must exist.</summary>
-    public void Remove(long key)
+    public void Remove(TKey key)
     {
         MigrateBuckets();
         ResizeIfNeeded();
@@ -67,7 +73,7 @@ internal sealed class SeqIndex : IDisposable
         }
 
         _drainingTable = _table;
-        _table = new SeqIndexTable(size);
+        _table = new SeqIndexTable<TKey>(size);
     }
 
     private long ComputeTargetSize(long size)

@@ -1,20 +1,18 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Sched.Engine;
 
 /// <summary>
-/// One hash table of a <see cref="SeqIndex"/>: open addressing with linear probing, in lazily allocated 48 KB pages.
+/// One hash table of a <see cref="SeqIndex"/>: open addressing with linear probing, in lazily allocated pages.
 /// Lookups keep working while a resize drains the table into its replacement.
 /// </summary>
-internal sealed unsafe class SeqIndexTable(long size) : IDisposable
+internal sealed unsafe class SeqIndexTable<TKey>(long size) : IDisposable
+    where TKey : unmanaged, IBinaryInteger<TKey>
 {
     private const int BucketsPerPageLog2 = 12;
     private const int BucketsPerPage = 1 << BucketsPerPageLog2;
-    private const long EmptyKey = 0;
-
-    // Tombstone for a key removed while the table is being drained. Probing continues past it.
-    private const long TombstoneKey = -1;
 
     private static readonly PagePool BucketPagePool = new(BucketsPerPage * sizeof(Entry));
 
@@ -31,14 +29,19 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 
     public bool IsDrained => _drainedBucketCount == BucketCount;
 
-    public bool TryGetSlot(long key, out int slot)
+    private static TKey EmptyKey => TKey.Zero;
+
+    // Tombstone for a key removed while the table is being drained. Probing continues past it.
+    private static TKey TombstoneKey => -TKey.One;
+
+    public bool TryGetSlot(TKey key, out int slot)
     {
         var bucket = FindBucket(key);
         slot = bucket < 0 ? -1 : GetEntry(bucket)->Slot;
         return bucket >= 0;
     }
 
-    public void Add(long key, int slot)
+    public void Add(TKey key, int slot)
     {
         Invariant.Holds(Count + 1 < BucketCount);
         Invariant.Holds(_drainedBucketCount == 0);
@@ -53,7 +56,7 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
         Count++;
     }
 
-    public bool TryRemove(long key)
+    public bool TryRemove(TKey key)
     {
         var bucket = FindBucket(key);
         if (bucket < 0)
@@ -75,12 +78,12 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     }
 
     /// <summary>Drains the next bucket. Returns false if it had no key.</summary>
-    public bool TryDrainNextBucket(out long key, out int slot)
+    public bool TryDrainNextBucket(out TKey key, out int slot)
     {
         Invariant.Holds(!IsDrained);
         var bucket = _drainedBucketCount++;
         key = GetKeyAt(bucket);
-        var exists = key is not (EmptyKey or TombstoneKey);
+        var exists = key != EmptyKey && key != TombstoneKey;
         slot = exists ? GetEntry(bucket)->Slot : -1;
         Count -= exists ? 1 : 0;
         if (_drainedBucketCount % BucketsPerPage == 0)
@@ -99,7 +102,7 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 
     // Skips the buckets that a resize has already drained. A key that hashes to one of them may still be in a later
     // bucket, because of collisions.
-    private long FindBucket(long key)
+    private long FindBucket(TKey key)
     {
         for (var bucket = Math.Max(GetHomeBucket(key), _drainedBucketCount); bucket < BucketCount; bucket++)
         {
@@ -120,7 +123,7 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 
     // Continues a probe that reached the end of the table, wrapping around to the first bucket that has not been
     // drained.
-    private long FindBucketAfterWrap(long key)
+    private long FindBucketAfterWrap(TKey key)
     {
         for (var bucket = _drainedBucketCount; bucket < BucketCount && GetKeyAt(bucket) != EmptyKey; bucket++)
         {
@@ -151,12 +154,13 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     }
 
     // Hashes the key, because consecutive keys in adjacent buckets would cluster and lengthen probe sequences.
-    private long GetHomeBucket(long key) => (long)(HashMixer.Mix((ulong)key) & (ulong)(BucketCount - 1));
+    private long GetHomeBucket(TKey key) =>
+        (long)(HashMixer.Mix(ulong.CreateTruncating(key)) & (ulong)(BucketCount - 1));
 
     private long GetNextBucket(long bucket) => (bucket + 1) & (BucketCount - 1);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private long GetKeyAt(long bucket) => _pages[bucket >> BucketsPerPageLog2] == 0 ? EmptyKey : GetEntry(bucket)->Key;
+    private TKey GetKeyAt(long bucket) => _pages[bucket >> BucketsPerPageLog2] == 0 ? EmptyKey : GetEntry(bucket)->Key;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Entry* GetEntry(long bucket) =>
@@ -195,7 +199,7 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     [StructLayout(LayoutKind.Sequential, Pack = sizeof(int))]
     private struct Entry
     {
-        public long Key;
+        public TKey Key;
         public int Slot;
     }
 }

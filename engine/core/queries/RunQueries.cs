@@ -28,7 +28,7 @@ public sealed class RunQueries
         ? default
         : (_runs.TryGetSlot(seq, out var slot)
             ? _runs.PeekRow(slot).QueueId
-            : _runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId, _runs.GetKeyTag(seq));
+            : _runs.OptionRows[optionSlot].Options.OriginalQueueId, _runs.GetKeyTag(seq));
 
     /// <summary>Returns the live run for a job record. Its state is None if the run is not live.</summary>
     public RunView GetView(in JobRecord job) => _runLookup.GetView(in job);

@@ -114,8 +114,8 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryRecordCache re
     {
         var queuePolicy = this[queue].EffectivePolicy;
         return !isPlain && runs.TryGetOptionSlot(seq, out var optionSlot)
-            && runs.OptionRows.GetReadOnly(optionSlot).Options.PolicyIndex >= 0
-            ? runs.Policies[runs.OptionRows.GetReadOnly(optionSlot).Options.PolicyIndex].Policy
+            && runs.OptionRows[optionSlot].Options.PolicyIndex >= 0
+            ? runs.Policies[runs.OptionRows[optionSlot].Options.PolicyIndex].Policy
                 .WithQueueDefaults(queuePolicy, entry.Rules)
             : queuePolicy;
     }

@@ -211,8 +211,7 @@ internal sealed partial class JobMutationHandler(
         transitions.ChangeQueue(slot, queue);
         if (runs.TryGetOptionSlot(seq, out var optionSlot))
         {
-            runs.OptionRows[optionSlot].Options.FairnessKeyHash =
-                transitions.ComputeKeyHash(lookup.GetJobRecord(seq), queue);
+            runs.OptionRows.SetKeyHash(optionSlot, transitions.ComputeKeyHash(lookup.GetJobRecord(seq), queue));
         }
 
         transitions.EnqueueRun(slot);

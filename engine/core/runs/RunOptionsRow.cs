@@ -4,7 +4,7 @@ namespace Sched.Engine;
 /// A live run's row for the options that do not fit in its 16-byte wheel entry. Runs without such options
 /// (plain runs) have no options row.
 /// </summary>
-internal struct RunOptionsRow : IRow, IKeyedRow
+internal struct RunOptionsRow : IRow
 {
     public long RunSeq;
 
@@ -12,8 +12,6 @@ internal struct RunOptionsRow : IRow, IKeyedRow
     public long ScheduleId;
 
     public RunOptions Options;
-
-    readonly long IKeyedRow.Key => RunSeq;
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct

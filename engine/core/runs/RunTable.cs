@@ -11,7 +11,6 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     private readonly ApplyContext _applyContext;
     private readonly PagedTable<RunRow> _rows = new();
     private readonly RowIndex<RunRow> _slotBySeq;
-    private readonly RowIndex<RunOptionsRow> _optionSlotBySeq;
 
     // The slot of the most recently changed run; -1 for none. That run is hashed into the digest lazily, because most
     // runs change several times in a row or are removed right afterwards.
@@ -21,7 +20,6 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     {
         _applyContext = entry;
         _slotBySeq = new RowIndex<RunRow>(_rows);
-        _optionSlotBySeq = new RowIndex<RunOptionsRow>(OptionRows);
         TimingWheel = new TimingWheel(pool, LiveSeqs);
         StartDeadlines = new StartDeadlines(entry, pool, this);
         RateLimitedRuns = new RateLimitedRuns(entry);
@@ -39,7 +37,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
 
     public LateRuns LateRuns { get; }
 
-    public PagedTable<RunOptionsRow> OptionRows { get; } = new();
+    public RunOptionsTable OptionRows { get; } = new();
 
     public PolicyTable Policies { get; } = new();
 
@@ -102,15 +100,15 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
 
     public bool TryGetSlot(long seq, out int slot) => _slotBySeq.TryGetSlot(seq, out slot);
 
-    public bool TryGetOptionSlot(long seq, out int slot) => _optionSlotBySeq.TryGetSlot(seq, out slot);
+    public bool TryGetOptionSlot(long seq, out int slot) => OptionRows.TryGetSlot(seq, out slot);
 
     /// <summary>The schedule to which a live run belongs; 0 for none.</summary>
     public long GetScheduleId(long seq) =>
-        TryGetOptionSlot(seq, out var optionSlot) ? OptionRows.GetReadOnly(optionSlot).ScheduleId : 0;
+        TryGetOptionSlot(seq, out var optionSlot) ? OptionRows[optionSlot].ScheduleId : 0;
 
     /// <summary>The tag of a live run's fairness key in its current queue.</summary>
     public int GetKeyTag(long seq) => TryGetOptionSlot(seq, out var optionSlot)
-        ? KeyTags.FromHash(OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash)
+        ? KeyTags.FromHash(OptionRows.GetKeyHash(optionSlot))
         : KeyTags.None;
 
     public void MarkLive(long seq)
@@ -129,20 +127,12 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         _applyContext.Effects.StateChanges?.Add(new StateChange(seq, IsBatch: false, IsFinal: true));
     }
 
-    public int AddOptionRow(in RunOptionsRow row)
-    {
-        Invariant.Holds(row.RunSeq > 0);
-        var slot = OptionRows.Add();
-        OptionRows[slot] = row;
-        _optionSlotBySeq.Add(slot);
-        return slot;
-    }
+    public int AddOptionRow(in RunOptionsRow row) => OptionRows.Add(in row);
 
     public void RemoveOptionRow(int slot)
     {
-        Invariant.Holds(OptionRows.GetReadOnly(slot).RunSeq > 0);
-        ReleasePolicy(OptionRows.GetReadOnly(slot).Options.PolicyIndex);
-        _optionSlotBySeq.RemoveRow(slot);
+        ReleasePolicy(OptionRows[slot].Options.PolicyIndex);
+        OptionRows.Remove(slot);
     }
 
     /// <summary>Creates a row for a run from its ticket.</summary>
@@ -289,7 +279,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     /// <summary>What is left of a run's start deadline at its <see cref="RunRow.FirstDueMs"/>.</summary>
     public long GetStartWindowMs(int optionSlot)
     {
-        ref readonly var row = ref OptionRows.GetReadOnly(optionSlot);
+        var row = OptionRows[optionSlot];
         return row.Options.StartDeadlineMs - LateRuns.GetLatenessMs(row.RunSeq);
     }
 
@@ -308,7 +298,6 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         _rows.Dispose();
         _slotBySeq.Dispose();
         OptionRows.Dispose();
-        _optionSlotBySeq.Dispose();
         RateLimitedRuns.Dispose();
         LateRuns.Dispose();
     }
@@ -319,7 +308,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         NewestFailedSlot = fields.Serialize(NewestFailedSlot);
         OldestFailedSlot = fields.Serialize(OldestFailedSlot);
         Policies.SerializeFields(ref fields);
-        fields.Serialize(OptionRows, _optionSlotBySeq.Add);
+        OptionRows.SerializeFields(ref fields);
         fields.Serialize(_rows, _slotBySeq.Add);
         fields.Serialize(LiveSeqs);
         fields.Serialize(TimingWheel);

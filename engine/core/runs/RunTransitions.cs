@@ -335,8 +335,8 @@ internal sealed partial class RunTransitions(
         {
             // Read the size class from the options row, because the given ticket may be a start deadline timer, which
             // does not carry the size class.
-            sizeClass = runs.OptionRows.GetReadOnly(optionSlot).Options.SizeBytesLog2;
-            var schedule = runs.OptionRows.GetReadOnly(optionSlot).ScheduleId;
+            sizeClass = runs.OptionRows[optionSlot].Options.SizeBytesLog2;
+            var schedule = runs.OptionRows[optionSlot].ScheduleId;
             runs.RemoveOptionRow(optionSlot);
             if (batches.FindByScheduleRun(seq) is { } batch)
             {

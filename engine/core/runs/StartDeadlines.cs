@@ -102,7 +102,7 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
     public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_overdueTimers);
 
     private long GetDeadlineMs(long seq, long firstDueMs) =>
-        runs.TryGetOptionSlot(seq, out var slot) && runs.OptionRows.GetReadOnly(slot).Options.StartDeadlineMs > 0
+        runs.TryGetOptionSlot(seq, out var slot) && runs.OptionRows[slot].Options.StartDeadlineMs > 0
             ? firstDueMs + runs.GetStartWindowMs(slot)
             : long.MaxValue;
 

@@ -212,7 +212,7 @@ internal sealed class ScheduleFiring(
             var isKnown = runs.TryGetOptionSlot(seq, out var optionSlot);
             Invariant.Holds(isKnown);
             var ticket = Ticket.Create(
-                seq, runs.OptionRows.GetReadOnly(optionSlot).Options.OriginalQueueId, runs.TimingWheel.Time, 0, 0,
+                seq, runs.OptionRows[optionSlot].Options.OriginalQueueId, runs.TimingWheel.Time, 0, 0,
                 TicketKind.Retry, isPlain: false);
             transitions.FinishWithoutRow(in ticket, RunState.Ready, RunState.Cancelled);
         }

@@ -67,12 +67,12 @@ internal sealed class ScheduleRuns(
     /// <summary>Adds a new run to its schedule's live runs.</summary>
     /// <param name="optionSlot">The slot of the run's option row.</param>
     public void AddRun(int optionSlot) =>
-        AddRun(runs.OptionRows.GetReadOnly(optionSlot).ScheduleId, runs.OptionRows.GetReadOnly(optionSlot).RunSeq);
+        AddRun(runs.OptionRows[optionSlot].ScheduleId, runs.OptionRows[optionSlot].RunSeq);
 
     /// <summary>Rebuilds the lists from the runs and batches, after the schedules were read from a snapshot.</summary>
     public void RebuildFromSnapshot()
     {
-        foreach (var optionSlot in runs.OptionRows.EnumerateUsedSlots(0, runs.OptionRows.SlotCount))
+        foreach (var optionSlot in runs.OptionRows.EnumerateUsedSlots())
         {
             AddRun(optionSlot);
         }
@@ -141,7 +141,7 @@ internal sealed class ScheduleRuns(
 
         schedules[slot].NewestOutcomeSeq = outcomeSeq;
         var day = runs.TryGetOptionSlot(outcome.Seq, out var optionSlot)
-            ? runs.OptionRows.GetReadOnly(optionSlot).Options.OccurrenceDay
+            ? runs.OptionRows[optionSlot].Options.OccurrenceDay
             : 0;
         if (batches.FindByScheduleRun(outcome.Seq) is { } batch)
         {
@@ -172,7 +172,7 @@ internal sealed class ScheduleRuns(
     {
         if (runs.TryGetOptionSlot(run, out var optionSlot))
         {
-            runs.OptionRows[optionSlot].ScheduleId = 0;
+            runs.OptionRows.Set(optionSlot, runs.OptionRows[optionSlot] with { ScheduleId = 0 });
         }
         else if (batches.FindByScheduleRun(run) is { ScheduleRun.IsCountedAsLive: true } batch)
         {
@@ -208,9 +208,9 @@ internal sealed class ScheduleRuns(
             batch?.ScheduleRun.StatsDay = 0;
             if (runs.TryGetOptionSlot(run, out var optionSlot))
             {
-                runs.OptionRows[optionSlot].ScheduleId = schedule;
-                runs.OptionRows[optionSlot].Options =
-                    runs.OptionRows.GetReadOnly(optionSlot).Options with { OccurrenceDay = 0 };
+                var options = runs.OptionRows[optionSlot];
+                (options.ScheduleId, options.Options.OccurrenceDay) = (schedule, 0);
+                runs.OptionRows.Set(optionSlot, in options);
             }
             else
             {
@@ -231,7 +231,7 @@ internal sealed class ScheduleRuns(
 
     public bool IsManualRun(long run) =>
         !runs.TryGetOptionSlot(run, out var optionSlot)
-        || runs.OptionRows.GetReadOnly(optionSlot).Options.IsManualTrigger;
+        || runs.OptionRows[optionSlot].Options.IsManualTrigger;
 
     /// <summary>Sequence number of the schedule's newest outcome; 0 for none.</summary>
     /// <param name="schedule">The schedule ID. May be 0 or refer to a deleted schedule.</param>

@@ -33,13 +33,20 @@ public sealed class EngineSnapshot
     /// <summary>Bytes that the engine has copied so far to preserve this snapshot.</summary>
     public long CopyOnWriteBytes => _pinnedTables.Sum(static table => table.CopiedBytes);
 
+    /// <summary>Whether every node that may read the snapshot knows references to extents.</summary>
+    public bool MayReferToExtents => _rules.SharesCheckpointFiles;
+
     /// <summary>The version to write into a section's header.</summary>
     public ushort GetSectionLabel(EngineSection section) => SectionVersions.GetLabel(section, _rules);
 
     public long GetSectionLength(EngineSection section) => GetSectionPieces(section).Length;
 
-    public void WriteSection(EngineSection section, IBufferWriter<byte> output) =>
-        GetSectionPieces(section).WriteTo(output);
+    /// <param name="section">The section to write.</param>
+    /// <param name="output">Receives its bytes.</param>
+    /// <param name="writeExtent">If given, receives the extents instead: see <see cref="ExtentOutput"/>.</param>
+    public void WriteSection(
+        EngineSection section, IBufferWriter<byte> output, Action<ReadOnlySpan<byte>>? writeExtent = null) =>
+        GetSectionPieces(section).WriteTo(writeExtent is null ? output : new ExtentOutput(output, writeExtent));
 
     private SnapshotPieces GetSectionPieces(EngineSection section) =>
         _piecesBySection[Array.IndexOf(Sections, section)];

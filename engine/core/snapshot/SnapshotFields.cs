@@ -200,17 +200,39 @@ internal ref struct SnapshotFields
     /// <param name="table">The table, which is pinned when a snapshot is taken.</param>
     /// <param name="onRowRead">Called with the slot of each row that was read.</param>
     public void Serialize<T>(PagedTable<T> table, Action<int>? onRowRead = null)
-        where T : unmanaged, IRow
+        where T : unmanaged, IRow => Serialize(table, static row => row, static row => row, onRowRead);
+
+    /// <summary>Serializes a table whose rows have another form in memory.</summary>
+    /// <param name="table">The table, which is pinned when a snapshot is taken.</param>
+    /// <param name="toRow">Converts a row for writing. It runs later on another thread.</param>
+    /// <param name="fromRow">Converts a row that was read.</param>
+    /// <param name="onRowRead">Called with the slot of each row that was read.</param>
+    public void Serialize<T, TRow>(
+        PagedTable<T> table, Func<T, TRow> toRow, Func<TRow, T> fromRow, Action<int>? onRowRead)
+        where T : unmanaged
+        where TRow : unmanaged, IRow
     {
         if (IsReading)
         {
-            SnapshotRows.ReadTable(ref _input, table, onRowRead);
+            SnapshotRows.ReadTable(ref _input, table, fromRow, onRowRead);
         }
         else
         {
-            SnapshotRows.WriteTable(_output, table.Pin());
-            _pinnedTables.Add(table);
+            SnapshotRows.WriteTable(_output, Pin(table)!, toRow);
         }
+    }
+
+    /// <summary>Keeps a table's current rows until the snapshot is released. Returns null when reading.</summary>
+    public readonly PinnedRows<T>? Pin<T>(PagedTable<T> table)
+        where T : unmanaged
+    {
+        if (IsReading)
+        {
+            return null;
+        }
+
+        _pinnedTables.Add(table);
+        return table.Pin();
     }
 
     /// <summary>Serializes a table whose rows have ticket lists. Each list follows its row.</summary>
@@ -226,8 +248,7 @@ internal ref struct SnapshotFields
         }
         else
         {
-            SnapshotRows.WriteTableWithTickets(_output, table.Pin());
-            _pinnedTables.Add(table);
+            SnapshotRows.WriteTableWithTickets(_output, Pin(table)!);
         }
     }
 

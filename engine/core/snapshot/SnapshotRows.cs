@@ -9,35 +9,36 @@ namespace Sched.Engine;
 /// </summary>
 internal static class SnapshotRows
 {
-    public static void WriteTable<T>(SnapshotPieces output, PinnedRows<T> rows)
-        where T : unmanaged, IRow =>
+    public static void WriteTable<T, TRow>(SnapshotPieces output, PinnedRows<T> rows, Func<T, TRow> toRow)
+        where T : unmanaged
+        where TRow : unmanaged, IRow =>
         output.Add(
-            () => sizeof(long) + ((long)rows.Count * GetRowLength<SlottedRow<T>>()),
-            writer =>
-            {
-                writer.WriteInt64(rows.Count);
-                for (var slot = rows.FindNextUsedSlot(0); slot >= 0; slot = rows.FindNextUsedSlot(slot + 1))
-                {
-                    WriteRow(writer, new SlottedRow<T>(slot, rows[slot]));
-                }
-            });
+            () => sizeof(long) + ((long)rows.Count * GetRowLength<SlottedRow<TRow>>()),
+            writer => WriteExtents(writer, rows, toRow));
 
     /// <param name="input">The source of the rows.</param>
     /// <param name="table">
     /// Receives each row as it is read. Nothing is preallocated, so a corrupt row count cannot cause a huge allocation.
     /// </param>
+    /// <param name="fromRow">Converts a row to the table's form.</param>
     /// <param name="onRowRead">Called with the slot of each row.</param>
-    public static void ReadTable<T>(ref SnapshotInput input, PagedTable<T> table, Action<int>? onRowRead)
-        where T : unmanaged, IRow
+    public static void ReadTable<T, TRow>(
+        ref SnapshotInput input, PagedTable<T> table, Func<TRow, T> fromRow, Action<int>? onRowRead)
+        where T : unmanaged
+        where TRow : unmanaged, IRow
     {
-        for (var left = input.ReadInt64(); left > 0; left--)
+        var count = input.ReadInt64();
+        if (input.IsCheck)
         {
-            var row = ReadRow<SlottedRow<T>>(ref input);
-            if (!input.IsCheck)
-            {
-                table.RestoreRow(row.Slot, in row.Row);
-                onRowRead?.Invoke(row.Slot);
-            }
+            input.Skip(checked(count * GetRowLength<SlottedRow<TRow>>()));
+            return;
+        }
+
+        for (var left = count; left > 0; left--)
+        {
+            var row = ReadRow<SlottedRow<TRow>>(ref input);
+            table.RestoreRow(row.Slot, fromRow(row.Row));
+            onRowRead?.Invoke(row.Slot);
         }
     }
 
@@ -91,6 +92,30 @@ internal static class SnapshotRows
         var fields = new RowFieldReader(input.ReadPiece(GetRowLength<T>()));
         row.SerializeFields(ref fields);
         return row;
+    }
+
+    // An extent has a fixed range of slots, so adding or removing a row changes no other extent.
+    private static void WriteExtents<T, TRow>(IBufferWriter<byte> output, PinnedRows<T> rows, Func<T, TRow> toRow)
+        where T : unmanaged
+        where TRow : unmanaged, IRow
+    {
+        output.WriteInt64(rows.Count);
+        var slotsPerExtent = ExtentOutput.MaxExtentBytes / GetRowLength<SlottedRow<TRow>>();
+        var extent = output is ExtentOutput ? new ArrayBufferWriter<byte>() : null;
+        for (var slot = rows.FindNextUsedSlot(0); slot >= 0;)
+        {
+            for (var end = slot - (slot % slotsPerExtent) + slotsPerExtent; slot >= 0 && slot < end;)
+            {
+                WriteRow(extent ?? output, new SlottedRow<TRow>(slot, toRow(rows[slot])));
+                slot = rows.FindNextUsedSlot(slot + 1);
+            }
+
+            if (extent is not null)
+            {
+                ExtentOutput.Write(output, extent.WrittenSpan);
+                extent.ResetWrittenCount();
+            }
+        }
     }
 
     private static long GetLengthWithTickets<T>(PinnedRows<T> rows)

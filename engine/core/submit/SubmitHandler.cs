@@ -298,7 +298,7 @@ internal sealed partial class SubmitHandler(
         var code = !HasClusterCapacity(ns, 1) ? ResultCode.TooManyJobs
             : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)
                 ? ns.CheckChangeQuotas(
-                    bytes - (1L << runs.OptionRows.GetReadOnly(optionSlot).Options.SizeBytesLog2), entry.SteadyMs)
+                    bytes - (1L << runs.OptionRows[optionSlot].Options.SizeBytesLog2), entry.SteadyMs)
             : ns.CheckSubmitQuotas(1, bytes, entry.SteadyMs);
         return code == ResultCode.Done ? keyVersions.CheckRowQuota(ns, in version) : code;
     }

@@ -5,6 +5,10 @@ namespace Sched.Wire.Format;
 /// followed by blocks <c>length 4 | CRC-32C 4 | content</c>. A section ends with an empty block, and the snapshot ends
 /// with an empty section whose ID is 0. Each checksum also covers everything before its block, except the other
 /// checksums, so that a missing, repeated or moved block is detected.
+/// <para>
+/// If a section's version has <see cref="TaggedFlag"/>, each of its blocks begins with a tag. It says whether the rest
+/// is content, or a list of <see cref="ExtentReference"/>.
+/// </para>
 /// </summary>
 internal static class SnapshotLayout
 {
@@ -16,6 +20,10 @@ internal static class SnapshotLayout
 
     public const int SectionVersionAt = 2;
     public const int SectionHeadBytes = 4;
+
+    public const ushort TaggedFlag = 0x8000;
+    public const byte ContentTag = 0;
+    public const byte ReferencesTag = 1;
 
     public const int BlockCrcAt = 4;
     public const int BlockHeadBytes = 8;

@@ -16,6 +16,10 @@ public sealed class SnapshotReader
     private uint _crc;
     private bool _isInSection;
     private bool _isAtEnd;
+    private bool _isTagged;
+
+    // The references of the current block that are still to be followed.
+    private ReadOnlyMemory<byte> _references;
 
     /// <param name="known">The section types that this version can read. Any other type is an error.</param>
     public SnapshotReader(Stream stream, IEnumerable<SectionKind> known)
@@ -42,6 +46,9 @@ public sealed class SnapshotReader
         _crc = Crc32C.Of(header);
     }
 
+    /// <summary>Returns the bytes for which a reference stands. Without it, a reference is an error.</summary>
+    public Func<ExtentReference, ReadOnlySpan<byte>>? ReadExtent { get; init; }
+
     /// <summary>
     /// Moves to the next section and returns its kind and format version. Returns false at the end of a complete
     /// snapshot.
@@ -66,13 +73,39 @@ public sealed class SnapshotReader
             return false;
         }
 
-        kind = KindOf(id, version);
+        _isTagged = version >= SnapshotLayout.TaggedFlag;
+        kind = KindOf(id, (ushort)(version & ~SnapshotLayout.TaggedFlag));
         _section = $"section '{kind.Name}'";
         return true;
     }
 
     /// <summary>The next bytes of the section, valid until the next call; empty at its end.</summary>
     public ReadOnlySpan<byte> ReadBlock()
+    {
+        if (!_references.IsEmpty) { return FollowReference(); }
+
+        var block = ReadStoredBlock();
+        if (!_isTagged || block.IsEmpty) { return block; }
+        if (block is [SnapshotLayout.ContentTag, _, ..]) { return block[1..]; }
+        if (block is not [SnapshotLayout.ReferencesTag, _, ..] || (block.Length - 1) % ExtentReference.Size != 0)
+        {
+            throw Corrupt($"a block of {block.Length} bytes has the tag {block[0]}");
+        }
+
+        _references = _block.AsMemory(1..block.Length);
+        return FollowReference();
+    }
+
+    private ReadOnlySpan<byte> FollowReference()
+    {
+        var extent = ExtentReference.Read(_references.Span);
+        _references = _references[ExtentReference.Size..];
+        return ReadExtent is not null && extent.Length is > 0 and <= ExtentReference.MaxLength
+            ? ReadExtent(extent)
+            : throw Corrupt($"cannot read {extent.Length} bytes of segment {extent.Segment}");
+    }
+
+    private ReadOnlySpan<byte> ReadStoredBlock()
     {
         if (!_isInSection) { return default; }
 
@@ -108,7 +141,7 @@ public sealed class SnapshotReader
     private void CheckTrailer(ushort version)
     {
         _section = "trailer";
-        if (version != 0 || !ReadBlock().IsEmpty) { throw Corrupt("reserved bytes are set"); }
+        if (version != 0 || !ReadStoredBlock().IsEmpty) { throw Corrupt("reserved bytes are set"); }
         if (_stream.ReadByte() >= 0) { throw Corrupt("unexpected trailing bytes"); }
     }
 

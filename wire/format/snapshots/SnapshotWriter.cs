@@ -17,6 +17,10 @@ public sealed class SnapshotWriter : IBufferWriter<byte>
     private uint _crc;
     private bool _isFinished;
 
+    // Where a block's content begins, which is after the tag if it has one.
+    private int _start = SnapshotLayout.BlockHeadBytes;
+    private byte _tag;
+
     public SnapshotWriter(Stream stream)
     {
         _stream = stream;
@@ -31,14 +35,25 @@ public sealed class SnapshotWriter : IBufferWriter<byte>
     /// <summary>Writes a section.</summary>
     /// <param name="kind">The kind of the section.</param>
     /// <param name="write">Writes the section's content.</param>
-    public void Write(SectionKind kind, Action<IBufferWriter<byte>> write)
+    /// <param name="hasReferences">Whether <paramref name="write"/> may call <see cref="WriteReference"/>.</param>
+    public void Write(SectionKind kind, Action<IBufferWriter<byte>> write, bool hasReferences = false)
     {
         if (kind.Id == SnapshotLayout.TrailerId)
         {
             throw new ArgumentException($"Section '{kind.Name}' uses the trailer's number.", nameof(kind));
         }
 
-        PutSection(kind, write);
+        var flag = hasReferences ? SnapshotLayout.TaggedFlag : 0;
+        PutSection(kind with { Version = (ushort)(kind.Version | flag) }, write);
+    }
+
+    /// <summary>Continues the current section with bytes that are stored elsewhere.</summary>
+    public void WriteReference(in ExtentReference extent)
+    {
+        if (_start == SnapshotLayout.BlockHeadBytes) { throw new InvalidOperationException("Blocks have no tags."); }
+
+        extent.Write(Reserve(SnapshotLayout.ReferencesTag, ExtentReference.Size).Span);
+        _end += ExtentReference.Size;
     }
 
     /// <summary>
@@ -57,18 +72,21 @@ public sealed class SnapshotWriter : IBufferWriter<byte>
         _end += count;
     }
 
-    Memory<byte> IBufferWriter<byte>.GetMemory(int sizeHint)
-    {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(sizeHint, SnapshotLayout.MaxBlockBytes);
-        if (_block.Length - _end < Math.Max(sizeHint, 1))
-        {
-            PutBlock();
-        }
-
-        return _block.AsMemory(_end);
-    }
+    Memory<byte> IBufferWriter<byte>.GetMemory(int sizeHint) => Reserve(SnapshotLayout.ContentTag, sizeHint);
 
     Span<byte> IBufferWriter<byte>.GetSpan(int sizeHint) => ((IBufferWriter<byte>)this).GetMemory(sizeHint).Span;
+
+    private Memory<byte> Reserve(byte tag, int bytes)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(bytes, _block.Length - _start);
+        if (tag != _tag || _block.Length - _end < Math.Max(bytes, 1))
+        {
+            PutContent();
+        }
+
+        _tag = tag;
+        return _block.AsMemory(_end);
+    }
 
     private void PutSection(SectionKind kind, Action<IBufferWriter<byte>> write)
     {
@@ -78,13 +96,21 @@ public sealed class SnapshotWriter : IBufferWriter<byte>
         BinaryPrimitives.WriteUInt16LittleEndian(head, kind.Id);
         BinaryPrimitives.WriteUInt16LittleEndian(head[SnapshotLayout.SectionVersionAt..], kind.Version);
         PutHead(head);
+        _end = _start = SnapshotLayout.BlockHeadBytes + (kind.Version >= SnapshotLayout.TaggedFlag ? 1 : 0);
         write(this);
-        if (_end > SnapshotLayout.BlockHeadBytes)
+        PutContent();
+        _end = SnapshotLayout.BlockHeadBytes;
+        PutBlock();
+    }
+
+    // Writes nothing without content, because an empty block ends the section.
+    private void PutContent()
+    {
+        if (_end > _start)
         {
+            _block.AsSpan(SnapshotLayout.BlockHeadBytes.._start).Fill(_tag);
             PutBlock();
         }
-
-        PutBlock();
     }
 
     private void PutHead(ReadOnlySpan<byte> head)
@@ -101,6 +127,6 @@ public sealed class SnapshotWriter : IBufferWriter<byte>
         _crc = Crc32C.Append(_crc, block[SnapshotLayout.BlockHeadBytes..]);
         BinaryPrimitives.WriteUInt32LittleEndian(block[SnapshotLayout.BlockCrcAt..], _crc);
         _stream.Write(block);
-        _end = SnapshotLayout.BlockHeadBytes;
+        _end = _start;
     }
 }

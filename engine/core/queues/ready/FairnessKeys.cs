@@ -23,7 +23,7 @@ internal sealed class FairnessKeys(ApplyContext entry, RunTable runs) : IDisposa
     /// <summary>The number of a live run's fairness key; 0 if it has no key.</summary>
     public long GetHash(long seq) =>
         runs.TryGetOptionSlot(seq, out var optionSlot)
-            ? runs.OptionRows.GetReadOnly(optionSlot).Options.FairnessKeyHash
+            ? runs.OptionRows.GetKeyHash(optionSlot)
             : 0;
 
     public bool TryGetSlot(long keyHash, out int key) => _slotByHash.TryGetSlot(keyHash, out key);
@@ -87,7 +87,7 @@ internal sealed class FairnessKeys(ApplyContext entry, RunTable runs) : IDisposa
             }
 
             runs.TryGetOptionSlot(seq, out var optionSlot);
-            keyHash = runs.OptionRows[optionSlot].Options.FairnessKeyHash = JobIds.GetNextKeyHash(keyHash);
+            runs.OptionRows.SetKeyHash(optionSlot, keyHash = JobIds.GetNextKeyHash(keyHash));
         }
 
         var key = _rows.Add();

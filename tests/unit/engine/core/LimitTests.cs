@@ -557,7 +557,7 @@ public sealed partial class LimitTests
     public void An_index_works_beyond_two_billion_slots()
     {
         const long Places = 1L << 32;
-        using var table = new SeqIndexTable(Places);
+        using var table = new SeqIndexTable<long>(Places);
         for (var key = 1; key <= 100; key++)
         {
             table.Add(key, -key);

@@ -150,7 +150,7 @@ internal sealed class NearLimitEngine : IDisposable
     /// <summary>Simulates a hash collision between the keys of the first two keyed runs.</summary>
     public void MakeKeysCollide()
     {
-        Runs.OptionRows[1].Options.FairnessKeyHash = Runs.OptionRows[0].Options.FairnessKeyHash;
+        Runs.OptionRows.SetKeyHash(1, Runs.OptionRows.GetKeyHash(0));
     }
 
     public Result Apply(params Command[] commands)

@@ -6,10 +6,10 @@ namespace Sched.Tests.Engine;
 /// <summary>A row index finds exactly the rows that exist, and needs no hashing for rows in table order.</summary>
 public sealed class RowIndexTests : IDisposable
 {
-    private readonly PagedTable<RunOptionsRow> _rows = new();
-    private readonly RowIndex<RunOptionsRow> _index;
+    private readonly PagedTable<RunRow> _rows = new();
+    private readonly RowIndex<RunRow> _index;
 
-    public RowIndexTests() => _index = new RowIndex<RunOptionsRow>(_rows);
+    public RowIndexTests() => _index = new RowIndex<RunRow>(_rows);
 
     public void Dispose()
     {
@@ -31,13 +31,15 @@ public sealed class RowIndexTests : IDisposable
         Assert.Equal(1, _index.HashLookupCount);
     }
 
-    [Fact]
-    public void Lookups_match_a_dictionary_while_the_table_grows_and_empties()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1L << 27)]
+    public void Lookups_match_a_dictionary_while_the_table_grows_and_empties(long distance)
     {
         var (random, model) = (new Random(1), new Dictionary<long, int>());
         for (var step = 0; step < 200_000; step++)
         {
-            long key = random.Next(-1, 5_000);
+            var key = random.Next(-1, 5_000) * distance;
             Assert.Equal(model.GetValueOrDefault(key, -1), Find(key));
             var isGrowing = step / 50_000 % 2 == 0;
             if (!isGrowing && model.Remove(key, out var slot))
@@ -55,7 +57,7 @@ public sealed class RowIndexTests : IDisposable
     private int Add(long key)
     {
         var slot = _rows.Add();
-        _rows[slot].RunSeq = key;
+        _rows[slot].Seq = key;
         _index.Add(slot);
         return slot;
     }
