@@ -9,6 +9,9 @@ public sealed partial class RaftNode
     // downloading node still has to load the checkpoint, which takes minutes for a large state.
     private static readonly TimeSpan CheckpointPinDuration = TimeSpan.FromMinutes(5);
 
+    // How long the log waits for a member that is down or catching up: five minutes by default.
+    private const int IntervalsForRestart = 10;
+
     private long _lastFileRequestAt = long.MinValue;
 
     /// <summary>The downloaded and total bytes of the current checkpoint download; (0, 0) if there is none.</summary>
@@ -62,10 +65,19 @@ public sealed partial class RaftNode
             return null;
         }
 
+        OpenCheckpoint? opened = null;
+        await RunBetweenCheckpointsAsync(() => opened = _checkpoints.OpenLatestFiles(), token).ConfigureAwait(false);
+        return opened;
+    }
+
+    /// <summary>Runs an action while no checkpoint is written or installed. Entries continue to be applied.</summary>
+    public async Task RunBetweenCheckpointsAsync(Action action, CancellationToken token)
+    {
+        ArgumentNullException.ThrowIfNull(action);
         await _stateMachine!.CheckpointFilesLock.WaitAsync(token).ConfigureAwait(false);
         try
         {
-            return _checkpoints.OpenLatestFiles();
+            action();
         }
         finally
         {
@@ -97,14 +109,16 @@ public sealed partial class RaftNode
         return true;
     }
 
-    // True while another node is downloading the previous checkpoint. The log entries after that checkpoint must be
-    // retained, or that node would need a newer checkpoint as soon as its download finishes.
-    private bool IsPreviousCheckpointPinned()
+    // True while another node needs the log entries after the previous checkpoint. One that is downloading it would
+    // otherwise need a newer checkpoint as soon as its download finishes. One that restarts would need a download.
+    private bool IsPreviousCheckpointPinned(TimeSpan sinceTruncation)
     {
-        var requestedAt = Volatile.Read(ref _lastFileRequestAt);
-        return requestedAt != long.MinValue
-            && _options.TimeProvider.GetElapsedTime(requestedAt) < CheckpointPinDuration
-            && RetainedEntryCount < _options.MaxRetainedEntries
+        var (requestedAt, (latest, previous)) = (Volatile.Read(ref _lastFileRequestAt), _checkpoints.Current);
+        var isDownloading =
+            requestedAt != long.MinValue && _options.TimeProvider.GetElapsedTime(requestedAt) < CheckpointPinDuration;
+        var isRestarting = sinceTruncation < _options.CheckpointPolicy.MinInterval * IntervalsForRestart
+            && _options.Peers.LowestLogIndex is var index && index >= previous.Index && index < latest.Index;
+        return (isDownloading || isRestarting) && RetainedEntryCount < _options.MaxRetainedEntries
             && _options.Host.AvailableDiskBytes > 0;
     }
 }

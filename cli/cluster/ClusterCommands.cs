@@ -45,6 +45,7 @@ internal static class ClusterCommands
             TrustOnFirstUse.NewPrint(globals, environment),
             SkipEntryCommand.New(globals, environment),
             NewFinalize(globals, environment),
+            NewRewrite(globals, environment),
             MemberCommands.NewInit(globals, environment),
             MemberCommands.NewAdd(globals, environment),
             MemberCommands.NewRemove(globals, environment),
@@ -66,6 +67,19 @@ internal static class ClusterCommands
             context.Printer.Result(answer, ("feature level", $"{answer.FeatureLevel}"));
         });
         return finalize;
+    }
+
+    private static Command NewRewrite(GlobalOptions globals, CliEnvironment environment)
+    {
+        var rewrite = new Command(
+            "rewrite-stores",
+            "Makes each node in turn rewrite its store, which removes expired and erased data from its disk.");
+        rewrite.SetAction(globals, environment, async (context, _, stop) =>
+        {
+            var answer = await context.CallAsync(context.Cluster.RewriteStoresAsync(new(), cancellationToken: stop));
+            context.Printer.Result(answer, ("requested", "to see the progress, run: schedctl cluster status"));
+        });
+        return rewrite;
     }
 
     private static Command NewSecret(GlobalOptions globals, CliEnvironment environment)

@@ -95,8 +95,14 @@ internal static class ClusterOutput
 
     private static string StateOf(Member member) => !member.IsReachable ? "UNREACHABLE"
         : member.TotalFetchBytes > 0 ? $"fetching {member.FetchedBytes * 100 / member.TotalFetchBytes}%"
-        : member.IsLeader ? "leader"
-        : member.IsFit() ? "follower" : "BAD DISK";
+        : (member.IsLeader ? "leader" : member.IsFit() ? "follower" : "BAD DISK") + member.StoreRewrite switch
+        {
+            StoreRewrite.Waiting => ", rewrite waiting",
+            StoreRewrite.Blocked => ", rewrite BLOCKED",
+            StoreRewrite.Copying => ", rewriting",
+            StoreRewrite.Finishing => ", rewrite finishing",
+            _ => "",
+        };
 
     public static long CommittedOf(V1.Cluster cluster) =>
         cluster.Members.Select(static member => member.CommitIndex).DefaultIfEmpty().Max();

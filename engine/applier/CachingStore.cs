@@ -17,8 +17,10 @@ internal sealed class CachingStore(IJobStore store, JobCache jobCache) : IJobSto
     public void ReplaceStore(IJobStore store)
     {
         jobCache.DisableAndClear();
-        _innerStore = store;
+        SwitchToCopy(store);
     }
+
+    public void SwitchToCopy(IJobStore copy) => _innerStore = copy;
 
     public void Put(in JobRecord record)
     {

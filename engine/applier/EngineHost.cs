@@ -180,12 +180,14 @@ public sealed class EngineHost : ILogApplier, IDisposable
     /// <summary>
     /// Loads a snapshot into a second engine, on any thread. <see cref="SwapInState"/> then swaps it in.
     /// </summary>
-    public LoadedState LoadState(Stream input)
+    /// <param name="input">The snapshot.</param>
+    /// <param name="readExtent">See <see cref="SnapshotReader.ReadExtent"/>.</param>
+    public LoadedState LoadState(Stream input, Func<ExtentReference, ReadOnlySpan<byte>>? readExtent = null)
     {
         var engine = new JobEngine(_store);
         try
         {
-            var (index, term) = ReadSnapshotSections(input, engine, verifyOnly: false);
+            var (index, term) = ReadSnapshotSections(input, readExtent, engine, verifyOnly: false);
             return new LoadedState(engine, index, term);
         }
         catch
@@ -206,7 +208,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
     /// <summary>
     /// Verifies a snapshot by reading it as startup does, but discards the data. Uses little memory and does not block
-    /// applying.
+    /// applying. Extents do not affect the layout, so they are not read.
     /// </summary>
     /// <param name="input">The snapshot.</param>
     /// <param name="lastSection">Where to stop; null to read all sections.</param>
@@ -216,7 +218,8 @@ public sealed class EngineHost : ILogApplier, IDisposable
     public Rules VerifySnapshot(Stream input, EngineSection? lastSection = null)
     {
         using var engine = new JobEngine(_store);
-        ReadSnapshotSections(input, engine, verifyOnly: true, lastSection);
+        var blank = new byte[ExtentReference.MaxLength];
+        ReadSnapshotSections(input, extent => blank.AsSpan(0, extent.Length), engine, verifyOnly: true, lastSection);
         return engine.Rules;
     }
 
@@ -241,6 +244,15 @@ public sealed class EngineHost : ILogApplier, IDisposable
             ResetToEmpty();
         }
     }
+
+    /// <summary>Continues with another store, which has all the records that the engine needs.</summary>
+    /// <param name="copy">The other store.</param>
+    /// <param name="complete">Adds the last records to it. No entry is applied from then until the switch.</param>
+    public void SwitchToCopy(IJobStore copy, Action complete) => RunLocked(_ =>
+    {
+        complete();
+        _store.SwitchToCopy(copy);
+    });
 
     public void Dispose()
     {
@@ -367,11 +379,12 @@ public sealed class EngineHost : ILogApplier, IDisposable
     // Reads all sections of a snapshot. Also validates their order, because checksums do not catch writer bugs such as
     // a duplicated section. New section kinds must therefore be added at the end.
     private static (long Index, long Term) ReadSnapshotSections(
-        Stream input, JobEngine engine, bool verifyOnly, EngineSection? lastSection = null)
+        Stream input, Func<ExtentReference, ReadOnlySpan<byte>>? readExtent, JobEngine engine, bool verifyOnly,
+        EngineSection? lastSection = null)
     {
         SectionKind[] kinds =
             [HostSnapshot.HostSectionKind, .. EngineSnapshot.Sections.Select(HostSnapshot.GetSectionKind)];
-        var reader = new SnapshotReader(input, kinds);
+        var reader = new SnapshotReader(input, kinds) { ReadExtent = readExtent };
         var (next, index, term) = (0, 0L, 0L);
         for (; reader.TryRead(out var section); next++)
         {

@@ -117,5 +117,19 @@ public sealed class JobReader : IDisposable
     public void ReadPeriodStats(ReadOnlySpan<PeriodKey> keys, Span<PeriodRecord> found) =>
         _recordReader.Read(keys, found, static key => RecordKey.OfPeriod(in key), PeriodRecordLayout.TryRead);
 
+    /// <summary>Returns the stored value of each key; empty if there is none.</summary>
+    internal ReadOnlyMemory<byte>[] ReadEncoded(RecordKey[] keys)
+    {
+        var values = new ReadOnlyMemory<byte>[keys.Length];
+        _recordReader.Read<RecordKey, ReadOnlyMemory<byte>>(keys, values, static key => key, Copy);
+        return values;
+
+        static bool Copy(RecordKey key, ReadOnlySpan<byte> value, out ReadOnlyMemory<byte> copy)
+        {
+            copy = value.ToArray();
+            return RecordChecksum.Holds(key, value);
+        }
+    }
+
     public void Dispose() => _fasterSession.Dispose();
 }

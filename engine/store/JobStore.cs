@@ -200,6 +200,16 @@ public sealed partial class JobStore : IJobStore, IDisposable
         new(_faster, NewFasterSession(), NewFasterSession(), liveness, _checkpointStartLock, _faultLatch,
             _fileHasher, partBytes);
 
+    /// <summary>Begins a copy into an empty store. Call this between two entries, and dispose it first.</summary>
+    /// <param name="target">The store, which nothing else may use until the copy is complete.</param>
+    /// <param name="liveness">Determines which records are still live.</param>
+    public StoreCopier OpenCopier(JobStore target, IRecordLiveness liveness) =>
+        new(_faster, OpenReader(), liveness, _faultLatch, _fileHasher, target);
+
+    /// <summary>Returns settings for a copy of this store, whose index is then at least as large.</summary>
+    public JobStoreOptions SizeForCopy(JobStoreOptions options) =>
+        options.WithIndexBuckets(Math.Max(_faster.IndexSize, _checkpointer.NeededIndexBuckets));
+
     /// <summary>
     /// Begins a checkpoint that contains everything stored so far. Call this on the apply thread, between two entries.
     /// </summary>
@@ -247,6 +257,12 @@ public sealed partial class JobStore : IJobStore, IDisposable
         _fasterSession.Dispose();
         _faster.Dispose();
         _logDevice.Dispose();
+    }
+
+    internal void PutEncoded(RecordKey key, ReadOnlySpan<byte> value)
+    {
+        value.CopyTo(GetEncodeBuffer(value.Length));
+        Put(key, value.Length);
     }
 
     private Session NewFasterSession() => NewFasterSession(_faster);

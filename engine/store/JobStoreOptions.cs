@@ -24,7 +24,7 @@ public sealed record JobStoreOptions
     // FASTER opens a handle for each concurrent write of a segment, up to this many, and never closes it.
     internal const int MaxHandlesPerFile = 8;
 
-    private const long MinIndexBytes = 4 << 20;
+    private const long SmallestIndexBytes = 4 << 20;
 
     /// <summary>Gives a 64 MB index.</summary>
     public const long DefaultExpectedJobs = 5_000_000;
@@ -66,13 +66,19 @@ public sealed record JobStoreOptions
     /// <summary>Settings for a laptop and for tests.</summary>
     public static JobStoreOptions SmallPreset => new() { ExpectedJobs = 10_000 };
 
-    /// <summary>Settings that give a new store an index of this size.</summary>
-    internal static JobStoreOptions ForIndexBuckets(long buckets) =>
-        new() { ExpectedJobs = buckets * EntriesPerBucket / IndexEntriesPerJob };
+    /// <summary>The size of a new store's index.</summary>
+    public long MinIndexBytes => MinIndexBuckets * BucketBytes;
+
+    /// <summary>These settings, with an index of at least this size.</summary>
+    internal JobStoreOptions WithIndexBuckets(long buckets) => this with
+    {
+        ExpectedJobs = Math.Max(ExpectedJobs, buckets * EntriesPerBucket / IndexEntriesPerJob),
+        LogMemorySizeBits = LogMemorySizeBits,
+    };
 
     /// <summary>The number of hash buckets needed for the given number of index entries.</summary>
     internal static long ComputeIndexBuckets(long entries) => Math.Max(
-        MinIndexBytes / BucketBytes, (long)BitOperations.RoundUpToPowerOf2((ulong)(entries / EntriesPerBucket)));
+        SmallestIndexBytes / BucketBytes, (long)BitOperations.RoundUpToPowerOf2((ulong)(entries / EntriesPerBucket)));
 
     /// <summary>Opens a file. Tests replace this to inject faults. Reads use the OS page cache.</summary>
     internal Func<string, IDevice> OpenFile { get; init; } = path => new SegmentDevice(

@@ -16,6 +16,9 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
     // The number of runs checked per acquisition of the engine lock.
     private const int RunsPerBatch = 1024;
 
+    // Kept low because payloads may be large.
+    private const int JobsPerRead = 64;
+
     // The approximate size of an individual job record without its variable fields.
     private const int JobRecordOverheadBytes = 64;
 
@@ -43,6 +46,9 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
     private readonly Dictionary<long, OutcomeRecord> _finalOutcomesByRun = [];
 
     public ObsoleteRecords ObsoleteRecords { get; } = new([], []);
+
+    /// <summary>Whether a block stays whole if that saves space or copying. Default: true.</summary>
+    public bool KeepsObsoleteJobsInBlocks { get; init; } = true;
 
     /// <summary>Finished runs that are retained only as history, so their large payloads can be dropped.</summary>
     public List<long> RunsToDropPayload { get; } = [];
@@ -100,6 +106,20 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
         }
     }
 
+    /// <summary>Reads the jobs that need new records, with the content of those. Call it after marking.</summary>
+    public IEnumerable<JobRecord> ReadJobsToRewrite() => ReadJobs(JobsToExtractFromBlocks).Concat(
+        ReadJobs(RunsToDropPayload).Select(static job => job with
+        {
+            Spec = job.Spec with { Body = JobBody.Kept(job.Spec.Body) },
+        }));
+
+    private IEnumerable<JobRecord> ReadJobs(List<long> runs) => runs.Chunk(JobsPerRead).SelectMany(batch =>
+    {
+        var jobs = new JobRecord[batch.Length];
+        reader.ReadJobs(batch, jobs);
+        return jobs.Where(static job => job.Seq != 0);
+    });
+
     // Marks a block or series record obsolete if none of its jobs is live. A block with fewer than half of its jobs
     // live is also marked obsolete, and those jobs are rewritten as individual records, if these are smaller.
     private void MarkObsolete(RecordKey key, SharedRecord record)
@@ -110,7 +130,10 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
                 .Where(run => !ObsoleteRecords.RunSeqs.Contains(run)),
         ];
         var freedBytes = record.Bytes - (live.Length * record.BytesPerExtractedJob);
-        if (live.Length == 0 || (key.IsBlock && live.Length * 2 < record.JobCount && freedBytes > 0))
+        var isSplit = KeepsObsoleteJobsInBlocks
+            ? live.Length * 2 < record.JobCount && freedBytes > 0
+            : live.Length < record.JobCount;
+        if (live.Length == 0 || (key.IsBlock && isSplit))
         {
             ObsoleteRecords.NonRunKeys.Add(key);
             JobsToExtractFromBlocks.AddRange(live);

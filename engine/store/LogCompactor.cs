@@ -25,9 +25,6 @@ public sealed class LogCompactor : IDisposable
     private const int SamplePagesPerLog = 8;
     private const int RunsPerSampleBatch = 1_024;
 
-    // The number of jobs read per batch. Kept low because payloads may be large.
-    private const int RunsPerBatch = 64;
-
     private readonly Faster _faster;
     private readonly Session _fasterSession;
     private readonly JobReader _reader;
@@ -75,11 +72,13 @@ public sealed class LogCompactor : IDisposable
         scan.AddRecords(begin, until);
         scan.MarkObsolete();
         VerifySegmentsThatEnd(begin, until);
-        RewriteJobs(scan.JobsToExtractFromBlocks, static job => job);
-        RewriteJobs(scan.RunsToDropPayload, static job => job with
+
+        // With new records for these jobs, compaction skips their old records.
+        foreach (var job in scan.ReadJobsToRewrite())
         {
-            Spec = job.Spec with { Body = JobBody.Kept(job.Spec.Body) },
-        });
+            WriteJobRecord(job);
+        }
+
         CompactUntil(until, scan.ObsoleteRecords);
         return new CompactedRange(until - begin, scan.LiveBytes);
     }
@@ -141,20 +140,6 @@ public sealed class LogCompactor : IDisposable
             if (start + StoreFormat.SegmentBytes <= until)
             {
                 _fileHasher.VerifySegment(name);
-            }
-        }
-    }
-
-    // Rewrites the jobs as new records, so that compaction skips their old records.
-    private void RewriteJobs(List<long> runs, Func<JobRecord, JobRecord> change)
-    {
-        foreach (var batch in runs.Chunk(RunsPerBatch))
-        {
-            var jobs = new JobRecord[batch.Length];
-            _reader.ReadJobs(batch, jobs);
-            foreach (var job in jobs.Where(static job => job.Seq != 0))
-            {
-                WriteJobRecord(change(job));
             }
         }
     }

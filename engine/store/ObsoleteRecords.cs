@@ -20,8 +20,8 @@ internal readonly record struct ObsoleteRecords(HashSet<long> RunSeqs, HashSet<R
         : key is { IsValue: true, Value.LastsWithJob: true } ? key.Value.RunSeq
         : 0;
 
-    public bool IsDeleted(ref RecordKey key, ref SpanByte value) =>
-        key.IsOpening
-        || NonRunKeys.Contains(key)
-        || RunSeqs.Contains(GetRunSeq(key, value.AsReadOnlySpan()));
+    public bool Contains(RecordKey key, ReadOnlySpan<byte> value) =>
+        key.IsOpening || NonRunKeys.Contains(key) || RunSeqs.Contains(GetRunSeq(key, value));
+
+    public bool IsDeleted(ref RecordKey key, ref SpanByte value) => Contains(key, value.AsReadOnlySpan());
 }

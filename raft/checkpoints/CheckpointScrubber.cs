@@ -15,11 +15,12 @@ internal sealed partial class CheckpointScrubber(
 {
     private const long MaxReadBytesPerSecond = 20L << 20;
 
-    private static readonly TimeSpan InitialDelay = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromDays(1);
 
     private readonly CancellationTokenSource _stopCancellation = new();
     private Task _scrubTask = Task.CompletedTask;
+    private string? _corruptPath;
 
     public void Start() => _scrubTask = Task.Factory.StartNew(
         RunScrubLoop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -34,11 +35,18 @@ internal sealed partial class CheckpointScrubber(
     // Runs on a dedicated thread, which sleeps most of the time.
     private void RunScrubLoop()
     {
-        for (var delay = InitialDelay; !_stopCancellation.Token.WaitHandle.WaitOne(delay); delay = ScrubInterval)
+        var stopped = _stopCancellation.Token.WaitHandle;
+        for (var waited = ScrubInterval; !stopped.WaitOne(CheckInterval); waited += CheckInterval)
         {
             try
             {
-                VerifyCheckpoints();
+                // Once newer checkpoints do without the corrupt file, another scrub can end the alert.
+                if (waited >= ScrubInterval
+                    || (_corruptPath is not null && !IsInUse(file => file.Path == _corruptPath)))
+                {
+                    (waited, _corruptPath) = (TimeSpan.Zero, null);
+                    VerifyCheckpoints();
+                }
             }
             catch (OperationCanceledException)
             {
@@ -75,12 +83,13 @@ internal sealed partial class CheckpointScrubber(
             {
                 CheckpointFileCheck.Run(file, dataDirectory, Throttle);
             }
-            catch (IOException e) when (!IsInUse(file))
+            catch (IOException e) when (!IsInUse(file.Equals))
             {
                 Log.Replaced(logger, checkpointIndex, e.Message);
             }
             catch (IOException e)
             {
+                _corruptPath = file.Path;
                 reportCorruption(e.Message);
                 return;
             }
@@ -116,10 +125,10 @@ internal sealed partial class CheckpointScrubber(
         }
     }
 
-    private bool IsInUse(HashedFile file)
+    private bool IsInUse(Func<HashedFile, bool> isFile)
     {
         var (latest, previous) = checkpoints.Current;
-        return checkpoints.GetFiles(latest).Contains(file) || checkpoints.GetFiles(previous).Contains(file);
+        return checkpoints.GetFiles(latest).Any(isFile) || checkpoints.GetFiles(previous).Any(isFile);
     }
 
     private static partial class Log

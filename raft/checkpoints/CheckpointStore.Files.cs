@@ -93,7 +93,7 @@ internal sealed partial class CheckpointStore
     private void FsyncPartFiles(PartManifest part)
     {
         var directories = new HashSet<string>();
-        foreach (var file in part.Files)
+        foreach (var file in part.Files.Except(GetFiles(_currentCheckpoints.Latest)))
         {
             var path = Path.Combine(_dataDirectory, file.Path);
             CheckedFile.FsyncPath(path);

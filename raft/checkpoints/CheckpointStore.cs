@@ -129,7 +129,7 @@ internal sealed partial class CheckpointStore
 
     /// <summary>
     /// Throws if the next checkpoint will not fit on disk. The estimate is the size of the latest checkpoint, excluding
-    /// the store's files, which checkpoints share.
+    /// the files that checkpoints share.
     /// </summary>
     public void ThrowIfNoSpace(long freeBytes)
     {

@@ -6,7 +6,7 @@ namespace Sched.Raft;
 /// <summary>Takes checkpoints, one at a time, concurrently with applying entries.</summary>
 internal sealed partial class Checkpointer(
     EngineStateMachine stateMachine, CheckpointStore checkpoints, CheckpointFetcher fetch, DurableLog log,
-    Func<bool> isPreviousInUse, RaftOptions options, FailStop failStop, ILogger logger)
+    Func<TimeSpan, bool> isPreviousInUse, RaftOptions options, FailStop failStop, ILogger logger)
     : IAsyncDisposable
 {
     // Bounds how long frequent backups can keep the log from being truncated.
@@ -56,9 +56,10 @@ internal sealed partial class Checkpointer(
                 // before this node has persisted it.
                 log.Flush();
                 Invariant.Holds(log.LastEntryIndex >= pending.Id.Index);
-                var keepsPrevious = keepsRecentLog && IsTooEarlyToTruncate;
+                var (keepsPrevious, replaced) = (keepsRecentLog && IsTooEarlyToTruncate, checkpoints.Current.Latest);
                 await WriteAndReportCorruptionAsync(pending, keepsPrevious, linked.Token).ConfigureAwait(false);
-                (_writtenAt, _truncatedAt) = (startedAt, keepsPrevious ? _truncatedAt : startedAt);
+                _writtenAt = startedAt;
+                _truncatedAt = !keepsPrevious && checkpoints.Current.Previous == replaced ? startedAt : _truncatedAt;
                 log.CompactThrough(checkpoints.Current.Previous);
 
                 // The node has caught up, so any partial download is no longer needed.
@@ -102,7 +103,8 @@ internal sealed partial class Checkpointer(
     {
         try
         {
-            await checkpoints.WriteAsync(pending, () => keepsPrevious || isPreviousInUse(), token)
+            var sinceTruncation = options.TimeProvider.GetElapsedTime(_truncatedAt);
+            await checkpoints.WriteAsync(pending, () => keepsPrevious || isPreviousInUse(sinceTruncation), token)
                 .ConfigureAwait(false);
         }
         finally

@@ -195,6 +195,17 @@ internal sealed partial class ClusterEndpoint(
             return new FinalizeUpgradeResponse { FeatureLevel = level, Revision = revision };
         });
 
+    public override Task<RewriteStoresResponse> RewriteStores(
+        RewriteStoresRequest request, ServerCallContext context) =>
+        node.Scheduler.RunAsync(async () =>
+        {
+            await node.Runtime.ReadBarrierAsync(context.CancellationToken);
+            var command = node.Host.Read(StoreRewriteMonitor.CreateRequest);
+            var applied = await node.Runtime.ProposeAsync(Caller.FromContext(context).DisplayName, command);
+            ThrowIf(FromResultCode(applied.Result.Code, command.Name));
+            return new RewriteStoresResponse { Revision = applied.LogIndex };
+        });
+
     public override async Task<SkipEntryResponse> SkipEntry(SkipEntryRequest request, ServerCallContext context)
     {
         if (raft is not { IsBlockedOnFailedEntry: true, FailedEntry: { } failed } || failed.Index != request.Index)
@@ -348,5 +359,6 @@ internal sealed partial class ClusterEndpoint(
         Alerts = { report.Alerts },
         FetchedBytes = report.FetchedBytes,
         TotalFetchBytes = report.TotalFetchBytes,
+        StoreRewrite = report.StoreRewrite,
     };
 }

@@ -29,6 +29,7 @@ internal static class NodeAlertCatalog
         (DiskLow, Warning, NoJobsLostNote, ClusterStatusCommand),
         (DataDiskFillingUp, Warning, NoJobsLostNote, ClusterStatusCommand),
         (StoreWriteLimit, Warning, NoJobsLostNote, ClusterStatusCommand),
+        (StoreRewriteBlocked, Warning, NoJobsLostNote, ClusterStatusCommand),
         (MemoryLow, Warning, NoJobsLostNote, ClusterStatusCommand),
         (NodeRestarting, Warning, NoJobsLostNote, ClusterStatusCommand),
         (RedundancyLow, Warning, "The cluster works while all its members do.", ClusterStatusCommand),

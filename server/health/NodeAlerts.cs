@@ -36,31 +36,35 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public const string IndexUndersized = "INDEX_UNDERSIZED";
 
     /// <summary>
-    /// The store has written 100 TB since the cluster was created. From 130 TB on the leader, submissions are rejected
-    /// and schedules start no runs. Workers continue, but cannot submit children. A node stops at 139 TB.
+    /// This node's store has written 100 TB without a rewrite, which normally runs at 50 TB. From 130 TB on the leader,
+    /// submissions are rejected and schedules start no runs. Workers continue, but cannot submit children. A node stops
+    /// at 139 TB.
     /// </summary>
     /// <remarks>
-    /// Before 130 TB, plan downtime for a <see href="docs/operate/backup.md">backup and restore</see>, which resets a
-    /// count of 50 TB or more. Replacing a node does not. A restore needs 256 MB more than twice the backup's size.
-    /// First, restore any recent backup into a spare directory, and delete that directory. On a running node's data
-    /// disk, this trial needs that space beyond <c>--disk-reserve-mb</c>; otherwise use another disk. Continue only if
-    /// the trial reports the reset, and the first node's data disk will have the space once its data is deleted.
-    /// Whatever happens after the final backup is lost or runs again, job output is lost, and start deadlines still
-    /// apply. So run 'schedctl cluster pause', and wait until 'schedctl cluster status' shows no leased job. Stop all
-    /// applications and workers, and take a backup. Restore the cluster, check for the same report, run 'schedctl
-    /// cluster resume', and add the other nodes. The backup has kept your pause, so start the applications and workers,
-    /// and then run 'schedctl cluster resume' again. Use 'schedctl schedule backfill' for the runs that the overlap and
-    /// misfire policies have skipped meanwhile. A node that has stopped at 139 TB cannot be repaired. If a majority has
-    /// stopped, restore the newest backup.
+    /// A <see href="docs/operate/capacity-planning.md#rewrite-the-store">rewrite</see> needs feature level 3, and waits
+    /// until all members are reachable. So finalize the upgrade, replace any lost member, and resolve
+    /// STORE_REWRITE_BLOCKED. Replace a node that has stopped, once another node has rewritten its store and leads.
     /// </remarks>
     public const string StoreWriteLimit = "STORE_WRITE_LIMIT";
+
+    /// <summary>
+    /// This node is due to <see href="docs/operate/capacity-planning.md#rewrite-the-store">rewrite its store</see>, but
+    /// lacks the disk space or the memory for the copy, or its last attempt has failed. The other nodes do not wait.
+    /// </summary>
+    /// <remarks>
+    /// The message names the cause. Once that is gone, the rewrite starts by itself. You can also replace the node
+    /// after the leader has rewritten its store, because a new node downloads the leader's copy.
+    /// </remarks>
+    public const string StoreRewriteBlocked = "STORE_REWRITE_BLOCKED";
 
     /// <summary>
     /// One of this node's data files is corrupt or unreadable. The message names the file. The node sends no backups,
     /// and leads only if no healthy node can. Its next start may fail.
     /// </summary>
     /// <remarks>
-    /// If the message says that a restart rebuilds the file, restart the node, and check its disk. Otherwise
+    /// Check the disk. If the file is in <c>segments</c> or <c>checkpoints</c>, keep the node running: it writes the
+    /// file again, and the alert ends by itself. If the message says that a restart rebuilds the file, restart the
+    /// node. Otherwise
     /// <see href="docs/operate/high-availability.md">replace the node</see>. If it is the only one, run 'schedctl alert
     /// clear NODE FILE_CORRUPT' and take a backup, because a newer checkpoint may not need the file. If that fails,
     /// <see href="docs/operate/disaster-recovery.md">repair the store</see>.

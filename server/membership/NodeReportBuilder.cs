@@ -22,6 +22,11 @@ internal sealed class NodeReportBuilder(
     /// <summary>Null if the node's store is in memory.</summary>
     public StoreCompactor? StoreTrimmer { get; init; }
 
+    public Func<StoreRewrite> GetStoreRewrite { get; set; } = static () => StoreRewrite.Unspecified;
+
+    private IEnumerable<string> SecretFingerprints =>
+        KeyMonitor?.PeerTls?.Keys.SettingsEncryptionKeys.Select(static key => key.Fingerprint) ?? [];
+
     /// <summary>The part of the report that a non-member needs to form or join a cluster.</summary>
     public NodeReport BuildForNonMember()
     {
@@ -49,7 +54,6 @@ internal sealed class NodeReportBuilder(
         var (fetched, fetchTotal) = raft.CheckpointFetchProgress;
         var (firstMark, marks) = node.Host.Digests.RetainedDigests;
         var (time, memory) = (node.Runtime.CurrentClusterTime, status.Memory);
-        var secrets = KeyMonitor?.PeerTls?.Keys.SettingsEncryptionKeys ?? [];
         return new NodeReport
         {
             Cluster = node.Settings.ClusterName,
@@ -87,7 +91,7 @@ internal sealed class NodeReportBuilder(
             UntrustedClockJumpMs = (long)status.UntrustedClockJump.TotalMilliseconds,
             NeedsTokens = node.Settings.RequiresApiTokens,
             IsCertificateExpired = KeyMonitor is { IsCertificateExpired: true },
-            SecretFingerprints = { secrets.Select(static key => key.Fingerprint) },
+            SecretFingerprints = { SecretFingerprints },
             Members = { Bootstrapper.GetConfiguredMemberNames(node.Settings) },
             RaftAddress = node.Settings.LocalAddress.RaftEndPoint.ToString(),
             PeerAddress = node.Settings.LocalAddress.PeerEndPoint.ToString(),
@@ -100,6 +104,7 @@ internal sealed class NodeReportBuilder(
             IsDiskLow = status.Disk.IsLowOnSpace,
             IsOutOfSpace = status.Disk.IsOutOfSpace,
             NeedsCheckpoint = StoreTrimmer is { NeedsCheckpoint: true },
+            StoreRewrite = GetStoreRewrite(),
             DiskSilentMs = (long)status.Disk.TimeSinceLastWrite.TotalMilliseconds,
             ArchivedUnixMs = status.Archive.Current.ArchivedUnixMs,
             ArchiveClearedUnixMs = status.Archive.Current.ClearedUnixMs,

@@ -1,3 +1,4 @@
+using Sched.Server.Health;
 using Sched.Server.Membership;
 using Sched.Server.Peers;
 using Sched.Server.Platform;
@@ -13,8 +14,25 @@ internal sealed class CorruptionMonitor(
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
+    private bool _wasFileCorrupt;
+
+    /// <summary>Called when a corrupt file is found. Both checkpoints may share it, but new ones need not.</summary>
+    public Action? ReplaceCheckpoints { get; init; }
+
     public PeriodicTask CreatePeriodicTask() =>
-        new(CheckInterval, StepDownIfCorruptAsync, loggers.CreateLogger<CorruptionMonitor>());
+        new(CheckInterval, CheckAsync, loggers.CreateLogger<CorruptionMonitor>());
+
+    private Task CheckAsync(CancellationToken token)
+    {
+        var isFileCorrupt = status.Alerts.IsFiring(NodeAlerts.FileCorrupt);
+        if (isFileCorrupt && !_wasFileCorrupt)
+        {
+            ReplaceCheckpoints?.Invoke();
+        }
+
+        _wasFileCorrupt = isFileCorrupt;
+        return StepDownIfCorruptAsync(token);
+    }
 
     private Task StepDownIfCorruptAsync(CancellationToken token) =>
         status.Alerts.HasCorruption && node.Runtime.IsLeading && !status.IsStopping

@@ -10,7 +10,10 @@ internal sealed class RaftHost(NodeSettings settings, DiskState disk, Action<str
     public bool IsDiskHung => disk.IsHung;
 
     // Checkpoints may use half of the disk reserve, because a completed checkpoint lets older files be deleted.
-    public long AvailableDiskBytes => (disk.FreeBytes ?? long.MaxValue) - (settings.DiskReserveBytes / 2);
+    public long AvailableDiskBytes => GetAvailableDiskBytes(settings, disk);
+
+    public static long GetAvailableDiskBytes(NodeSettings settings, DiskState disk) =>
+        (disk.FreeBytes ?? long.MaxValue) - (settings.DiskReserveBytes / 2);
 
     public void ExitProcess(string reason, int exitCode) => exit(reason, exitCode);
 }

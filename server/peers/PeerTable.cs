@@ -52,6 +52,8 @@ internal sealed class PeerTable : IPeerDirectory, IDisposable
 
     Guid? IPeerDirectory.ClusterId => GetClusterId();
 
+    long IPeerDirectory.LowestLogIndex => FindMostLaggingMember().Index;
+
     /// <summary>
     /// The last report that a member of a cluster sent while this node had no member list; null if there was none.
     /// </summary>

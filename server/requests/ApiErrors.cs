@@ -333,8 +333,8 @@ internal static class ApiErrors
 
     public static ApiError StoreWriteLimitReached(long limitTb) => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-        $"The cluster's store has written {limitTb} TB, its limit. Existing jobs continue. An operator must reset the "
-        + "count; see the alert STORE_WRITE_LIMIT.");
+        $"The cluster's store has written {limitTb} TB, its limit. Existing jobs continue. An operator must let it be "
+        + "rewritten; see the alert STORE_WRITE_LIMIT.");
 
     public static ApiError MemoryFull(string members, int percent) => new(
         StatusCode.ResourceExhausted, ErrorReason.MemoryFull,

@@ -20,6 +20,7 @@ internal sealed class CompactionCheckpoints
     private const long UrgentCopiedBytes = 256L << 20;
 
     private volatile int _pendingCount;
+    private bool _isUrgent;
     private long _compactedBytesSinceRequest;
     private long _copiedBytesSinceLatest;
     private long _latestIndex;
@@ -29,7 +30,12 @@ internal sealed class CompactionCheckpoints
     public bool IsPending => _pendingCount > 0;
 
     /// <summary>Asks for the checkpoints that free everything that has been compacted so far.</summary>
-    public void Request() => (_pendingCount, _compactedBytesSinceRequest) = (RetainedCheckpointCount, 0);
+    /// <param name="isUrgent">Whether they keep only the minimum distance.</param>
+    public void Request(bool isUrgent = false)
+    {
+        _isUrgent = isUrgent || (_isUrgent && IsPending);
+        (_pendingCount, _compactedBytesSinceRequest) = (RetainedCheckpointCount, 0);
+    }
 
     public void RecordCompaction(in CompactedRange range, bool isDiskLow)
     {
@@ -52,7 +58,7 @@ internal sealed class CompactionCheckpoints
     {
         TryAdvance(latestIndex, nowMs);
         return IsPending && nowMs >= _allowedAtMs
-            && (isDiskLow || _copiedBytesSinceLatest >= UrgentCopiedBytes || nowMs >= _preferredAtMs);
+            && (isDiskLow || _isUrgent || _copiedBytesSinceLatest >= UrgentCopiedBytes || nowMs >= _preferredAtMs);
     }
 
     /// <summary>Records the end of a checkpoint that was due.</summary>

@@ -11,7 +11,7 @@ namespace Sched.Server.Storage;
 /// The store's part of a checkpoint. It must be opened before the engine's part, because opening the store resets the
 /// engine.
 /// </summary>
-internal sealed class StoreCheckpointPart(
+internal sealed partial class StoreCheckpointPart(
     string dataDirectory, JobStoreOptions options, EngineHost host, Action<string> failed)
     : ICheckpointPart, IDisposable
 {
@@ -25,6 +25,7 @@ internal sealed class StoreCheckpointPart(
     private readonly string _directory = Path.Combine(dataDirectory, DirectoryName);
     private JobStore? _store;
     private bool _isClosed;
+    private CancellationTokenSource _closing = new();
 
     /// <summary>Raised before the store is closed, so that readers stop using it.</summary>
     public event Action? StoreClosing;
@@ -53,34 +54,6 @@ internal sealed class StoreCheckpointPart(
     /// <summary>The size of the store's log in bytes; 0 while no store is open.</summary>
     public long LogBytes => Volatile.Read(ref _store)?.LogBytes ?? 0;
 
-    /// <summary>
-    /// Resets the write count of a restored store if <see cref="StoreWriteLimit.ShouldReset"/>, and returns its new
-    /// manifest. Returns any other part unchanged, and also a store that is corrupt or lacks the disk space, because a
-    /// restore after a disaster must not fail for these reasons.
-    /// </summary>
-    /// <param name="dataDirectory">The restored directory.</param>
-    /// <param name="saved">A part of the backup's manifest.</param>
-    /// <param name="report">Receives a sentence on the result, if a reset was due.</param>
-    public static PartManifest ResetWriteCount(string dataDirectory, PartManifest saved, Action<string> report)
-    {
-        var checkpoint = saved.Name == PartName ? StoreCheckpoint.FromBytes(saved.Metadata.Span) : null;
-        if (checkpoint is null || !StoreWriteLimit.ShouldReset(checkpoint.LogEndAddress))
-        {
-            return saved;
-        }
-
-        var directory = Path.Combine(dataDirectory, DirectoryName);
-        if (JobStore.FindRewriteObstacles(directory, checkpoint) is { Count: > 0 } obstacles)
-        {
-            report($"The store's write count was NOT reset. {string.Join(' ', obstacles)}");
-            return saved;
-        }
-
-        var rewritten = JobStore.Rewrite(directory, checkpoint);
-        report("The store's write count was reset.");
-        return saved with { Metadata = rewritten.ToBytes() };
-    }
-
     /// <exception cref="UnsupportedFormatException">The store has a format that this build does not know.</exception>
     public static void CheckFormat(PartManifest saved)
     {
@@ -108,7 +81,7 @@ internal sealed class StoreCheckpointPart(
         ReportBytesWritten?.Invoke(checkpoint.LogEndAddress);
 
         // List no files: the store syncs and hashes its own files, and they stay in the store directory.
-        return new PartManifest(Name, checkpoint.ToBytes(), []);
+        return new PartManifest(Name, Generation.Encode(checkpoint), []);
     }
 
     public void LoadState(PartManifest? manifest, string? checkpointDirectory)
@@ -120,13 +93,15 @@ internal sealed class StoreCheckpointPart(
             CloseState();
         }
 
-        var from = manifest is null ? null : StoreCheckpoint.FromBytes(manifest.Metadata.Span);
-        _store = JobStore.Open(options, _directory, from, failed);
+        var (generation, from) = manifest is null ? default : StoreGeneration.Decode(manifest.Metadata.Span);
+        _store = JobStore.Open(options, generation.GetDirectory(_directory), from, failed);
+        (Generation, _bytesAfterRewrite) = (generation, 0);
         host.ResetWithStore(_store);
         ReportBytesWritten?.Invoke(from?.LogEndAddress ?? 0);
         if (_isClosed)
         {
-            _isClosed = false;
+            _closing.Dispose();
+            (_isClosed, _closing) = (false, new CancellationTokenSource());
             StoreReopened?.Invoke();
         }
     }
@@ -139,6 +114,7 @@ internal sealed class StoreCheckpointPart(
 
     public void CloseState()
     {
+        _closing.Cancel();
         StoreClosing?.Invoke();
         _isClosed = true;
         host.ResetWithStore(new UnopenedStore());
@@ -146,33 +122,55 @@ internal sealed class StoreCheckpointPart(
         _store = null;
     }
 
-    public void VerifyFiles(PartManifest manifest, string checkpointDirectory) =>
-        Verify(StoreCheckpoint.FromBytes(manifest.Metadata.Span), LogBytesVerifiedOnOpen);
+    public void VerifyFiles(PartManifest manifest, string checkpointDirectory)
+    {
+        var (generation, checkpoint) = StoreGeneration.Decode(manifest.Metadata.Span);
+        Verify(generation, checkpoint, LogBytesVerifiedOnOpen);
+    }
 
     public void VerifyNewFiles(PartManifest manifest, string checkpointDirectory, PartManifest? previous)
     {
-        var checkpoint = StoreCheckpoint.FromBytes(manifest.Metadata.Span);
-        var sharedEnd = previous is null ? 0 : StoreCheckpoint.FromBytes(previous.Metadata.Span).LogEndAddress;
-        Verify(checkpoint, Math.Min(LogBytesVerifiedOnOpen, checkpoint.CountSegmentBytesFrom(sharedEnd)));
+        var (generation, checkpoint) = StoreGeneration.Decode(manifest.Metadata.Span);
+        var sharedEnd =
+            previous is not null && ListCheckpoints([previous], generation) is [var old] ? old.LogEndAddress : 0;
+        Verify(generation, checkpoint, Math.Min(LogBytesVerifiedOnOpen, checkpoint.CountSegmentBytesFrom(sharedEnd)));
     }
 
     public void DeleteUnreferencedFiles(IReadOnlyList<PartManifest> kept)
     {
         // Before the first checkpoint there is nothing to delete.
-        if (kept.Count > 0)
+        if (ListCheckpoints(kept, Generation) is { Length: > 0 } checkpoints)
         {
-            Store.DeleteCheckpointsExcept(
-                [.. kept.Select(manifest => StoreCheckpoint.FromBytes(manifest.Metadata.Span))]);
+            Store.DeleteCheckpointsExcept(checkpoints);
+        }
+
+        DeleteGenerationsExcept([.. kept.Select(static it => StoreGeneration.Decode(it.Metadata.Span).Generation)]);
+    }
+
+    public void DeleteExternalFiles()
+    {
+        foreach (var generation in StoreGeneration.List(_directory))
+        {
+            generation.Delete(_directory);
         }
     }
 
-    public void DeleteExternalFiles() => JobStore.Delete(_directory);
-
-    public void Dispose() => _store?.Dispose();
-
-    private void Verify(StoreCheckpoint checkpoint, long maxLogBytes)
+    public void Dispose()
     {
-        var faults = JobStore.VerifyCheckpoint(_directory, checkpoint, maxLogBytes);
+        _store?.Dispose();
+        _otherStore?.Dispose();
+        _closing.Dispose();
+    }
+
+    private static StoreCheckpoint[] ListCheckpoints(IEnumerable<PartManifest> manifests, StoreGeneration generation) =>
+    [
+        .. manifests.Select(static manifest => StoreGeneration.Decode(manifest.Metadata.Span))
+            .Where(saved => saved.Generation == generation).Select(static saved => saved.Checkpoint),
+    ];
+
+    private void Verify(StoreGeneration generation, StoreCheckpoint checkpoint, long maxLogBytes)
+    {
+        var faults = JobStore.VerifyCheckpoint(generation.GetDirectory(_directory), checkpoint, maxLogBytes);
         if (faults.Count > 0)
         {
             _store?.DiscardIndexIfCorrupt();

@@ -28,6 +28,7 @@ internal sealed partial class StoreCompactor(
     private long _nextGarbageCheckMs;
     private long _logBytesAtLastCheck;
     private bool _wasDiskLow;
+    private volatile bool _areCheckpointsRequested;
 
     // The log has no entry below this feature level.
     private int _minRetainedLevel;
@@ -57,6 +58,9 @@ internal sealed partial class StoreCompactor(
 
     public void Resume() => _compactionLock.Release();
 
+    /// <summary>Asks for the checkpoints that replace both current ones, unless they are pending.</summary>
+    public void RequestCheckpoints() => _areCheckpointsRequested = !NeedsCheckpoint;
+
     public async ValueTask DisposeAsync()
     {
         await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
@@ -79,11 +83,17 @@ internal sealed partial class StoreCompactor(
             _checkpoints.Request();
         }
 
+        if (_areCheckpointsRequested)
+        {
+            _checkpoints.Request(isUrgent: true);
+            _areCheckpointsRequested = false;
+        }
+
         _wasDiskLow = isDiskLow;
         RequestCheckpointsAfterUpgrade(log);
 
         // Compaction copies records before it frees space, so when space is low, take the pending checkpoints first.
-        if (!(isDiskLow && _checkpoints.IsPending) && TryCompact(isDiskLow, token) is { } range)
+        if (!(isDiskLow && _checkpoints.IsPending) && TryCompact(isDiskLow) is { } range)
         {
             Log.Shortened(logger, range.TotalBytes >> 20, range.LiveBytes >> 20);
             _checkpoints.RecordCompaction(range, isDiskLow);
@@ -119,9 +129,14 @@ internal sealed partial class StoreCompactor(
         }
     }
 
-    private CompactedRange? TryCompact(bool isDiskLow, CancellationToken token)
+    private CompactedRange? TryCompact(bool isDiskLow)
     {
-        _compactionLock.Wait(token);
+        // A suspension can last for hours, and must not hold back the checkpoints.
+        if (!_compactionLock.Wait(0))
+        {
+            return null;
+        }
+
         try
         {
             _compactor ??= store.Store.OpenCompactor(new EngineRecordLiveness(host));

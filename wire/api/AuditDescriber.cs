@@ -54,6 +54,7 @@ public static class AuditDescriber
             AuditAction.SilenceAlert => $"silenced the alert {string.Join(' ', change.Names)}",
             AuditAction.RevokeTokens => $"revoked tokens of {name}",
             AuditAction.LogIn => $"logged in as {name}",
+            AuditAction.ChangeSetting when name == "store-rewrite" => "requested a rewrite of the stores",
             AuditAction.ChangeSetting => $"changed the cluster's setting {name}",
             AuditAction.CreateBackup when name == "log" => "read the log for a continuous backup",
             AuditAction.CreateBackup => "created a backup",

@@ -32,6 +32,9 @@ internal sealed class StoreCheckpointer(
         ? faster.Log.BeginAddress
         : faster.Log.TailAddress;
 
+    /// <summary>The size of an index for the records of the last checkpoint.</summary>
+    public long NeededIndexBuckets => JobStoreOptions.ComputeIndexBuckets(_lastCheckpoint?.MaxLiveIndexEntries ?? 0);
+
     /// <summary>
     /// Whether the log has grown by twice the size of the hash index since that was written. The cost of writing it is
     /// then independent of the number of jobs. An index that does not fit is not written: it only speeds up opening.

@@ -32,10 +32,10 @@ internal static class Restorer
         ThrowIfNotRestorable(source, now);
         using var directory = DataDirectory.OpenNew(path);
         IReadOnlyList<Token> tokens = [];
-        var (summary, resetNote) = ("", "");
+        var summary = "";
         try
         {
-            var manifest = RestoreState(source, directory, text => resetNote = $" {text}");
+            var manifest = RestoreState(source, directory);
             directory.RecordPreviousCluster(Guid.Parse(source.Head.ClusterId));
             ClusterSeeder.SeedFromCheckpoint(directory.Path, manifest, part => EngineCheckpointPart.ModifyOffline(
                 directory.Path, part, engine =>
@@ -62,11 +62,11 @@ internal static class Restorer
             throw;
         }
 
-        return (summary + resetNote, tokens);
+        return (summary, tokens);
     }
 
     // Gives the directory the old cluster's state as a checkpoint, and returns its manifest.
-    private static byte[] RestoreState(IRestoreSource source, DataDirectory directory, Action<string> reportReset)
+    private static byte[] RestoreState(IRestoreSource source, DataDirectory directory)
     {
         var files = new RestoredFiles(directory.Path);
         source.CopyCheckpoint(files);
@@ -74,7 +74,7 @@ internal static class Restorer
         var manifest = ClusterSeeder.SeedFromCheckpoint(directory.Path, source.Head.Manifest.Span, part =>
         {
             EngineCheckpointPart.CheckFormat(directory.Path, part, source.Head.Version);
-            return StoreCheckpointPart.ResetWriteCount(directory.Path, part, reportReset);
+            return part;
         });
         return source.Entries is { } entries ? LogReplay.Run(directory, entries) : manifest;
     }

@@ -140,7 +140,7 @@ public sealed class RestoreTests : IDisposable
 
     [Fact]
     [Trait("Category", "Scheduled")]
-    public async Task A_restore_resets_the_count_of_written_bytes_and_keeps_the_jobs()
+    public async Task A_restored_store_near_the_write_limit_is_rewritten_and_keeps_the_jobs()
     {
         var node = await StartFirstAsync();
         await MustRunAsync(node, "backup", Backup);
@@ -153,14 +153,11 @@ public sealed class RestoreTests : IDisposable
         await api.MustAsync("POST /v1/jobs", "{'id':'done','type':'t','queue':'done'}");
         await AckAsync(api, "done", "{'success':null}");
         await api.MustAsync("POST /v1/jobs", "{'id':'later','type':'t','delay':'1h','unique':{'key':'k'}}");
-        File.Delete(Backup);
-        await MustRunAsync(node, "backup", Backup);
-        await Eventually.HoldsAsync(IsFiringAsync, "the alert fires");
-        node.Process.Kill();
 
-        await RestoreAsync(node);
-        await ServesAsync(node);
-        await MustRunAsync(node, "cluster", "resume", "--yes");
+        await Eventually.HoldsAsync(
+            () => Task.FromResult(Directory.GetFiles(Path.Combine(node.Directory, "store"), "hlog.*").Length == 0),
+            "the old store is deleted",
+            TimeSpan.FromMinutes(2));
 
         Assert.False(await IsFiringAsync());
         Assert.Equal("SUCCEEDED", (string?)(await api.MustAsync("GET /v1/jobs/done"))["state"]);

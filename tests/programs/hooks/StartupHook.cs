@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Sched.Engine.Applier;
 using Sched.Server.Platform;
+using Sched.Server.Storage;
 using Sched.Wire.Format;
 
 /// <summary>
@@ -30,11 +31,25 @@ internal static class StartupHook
             SkipOnSignal(TimeSpan.FromHours(int.Parse(hours, CultureInfo.InvariantCulture)));
         }
 
+        if (Environment.GetEnvironmentVariable("SCHED_TEST_SHARE_SEGMENTS") is not null)
+        {
+            ShareAllSegments();
+        }
+
+        if (Environment.GetEnvironmentVariable("SCHED_TEST_REWRITE_BYTES") is { } bytes)
+        {
+            RewriteStoreEvery(long.Parse(bytes, CultureInfo.InvariantCulture));
+        }
+
         if (Environment.GetEnvironmentVariable("SCHED_TEST_SLOW_MAIL") is not null)
         {
             Console.SetOut(new SlowMail(Console.Out));
         }
     }
+
+    private static void ShareAllSegments() => StorageTestHooks.MinSharedSegmentBytes = 0;
+
+    private static void RewriteStoreEvery(long bytes) => StorageTestHooks.BytesBeforeRewrite = bytes;
 
     // Offsets the wall clock by the number of seconds in a file, which the test can change while the node runs.
     private static void ShiftClock(string file) => BootTimeProvider.TestWallClockOffset = () =>

@@ -26,7 +26,7 @@ public sealed class WorkloadCoverageTests
         ("The feeds call it as a fault or a procedure, while the workload runs.",
             [
                 "InitCluster", "AddMember", "RemoveMember", "TransferLeadership", "AcceptTime", "ResumeCluster",
-                "SkipEntry", "FinalizeUpgrade", "Backup", "ReadLog",
+                "SkipEntry", "FinalizeUpgrade", "RewriteStores", "Backup", "ReadLog",
             ]),
         ("It changes no job or schedule, so no guarantee depends on it.",
             [

@@ -86,7 +86,7 @@ public sealed class HashTests : IDisposable
 
         FileDamage.Flip(PathOf(Segment), FirstRecord + Value);
 
-        Assert.Empty(JobStore.FindCorruptFiles(_directory.Path, await store.CheckpointAsync(200)));
+        Assert.Empty(FindCorruptFiles(_directory.Path, await store.CheckpointAsync(200)));
         Assert.Throws<StoreFailedException>(() => Stores.Open(_directory.Path, corrupt));
     }
 
@@ -124,7 +124,7 @@ public sealed class HashTests : IDisposable
 
         store.DiscardIndexIfCorrupt();
 
-        Assert.Empty(JobStore.FindCorruptFiles(_directory.Path, await store.CheckpointAsync(100)));
+        Assert.Empty(FindCorruptFiles(_directory.Path, await store.CheckpointAsync(100)));
     }
 
     [Theory]
@@ -156,32 +156,13 @@ public sealed class HashTests : IDisposable
         using var compactor = store.OpenCompactor(new ModelRecordLiveness(static () => 100_000), PageBytes);
         Assert.NotNull(compactor.TryCompact(isSpaceShort: true));
         var after = await store.CheckpointAsync(1);
-        Assert.Empty(JobStore.FindCorruptFiles(_directory.Path, after));
+        Assert.Empty(FindCorruptFiles(_directory.Path, after));
 
         FileDamage.Flip(PathOf(Segment), before.LogEndAddress + Value);
         store.Apply(0, 10);
 
         AssertCorrupt(after, Segment);
         AssertCorrupt(await store.CheckpointAsync(10), Segment);
-    }
-
-    [Fact]
-    public async Task A_change_in_a_rewritten_store_is_found()
-    {
-        var path = PathOf("store");
-        StoreCheckpoint checkpoint;
-        using (var store = Stores.Open(path))
-        {
-            store.Apply(0, 100);
-            checkpoint = await store.CheckpointAsync(100);
-        }
-
-        var rewritten = await Stores.OnOwnThread(() => JobStore.Rewrite(path, checkpoint));
-        FileDamage.Flip(Path.Combine(path, Segment), FirstRecord + Link);
-
-        Assert.Single(JobStore.FindCorruptFiles(path, rewritten));
-        await Assert.ThrowsAsync<StoreFailedException>(
-            () => Stores.OnOwnThread(() => JobStore.Rewrite(path, rewritten)));
     }
 
     [Fact]
@@ -227,6 +208,9 @@ public sealed class HashTests : IDisposable
     private void AssertCorrupt(StoreCheckpoint checkpoint, string name)
     {
         MessageAssert.Has(Assert.Single(JobStore.VerifyCheckpoint(_directory.Path, checkpoint)), name);
-        MessageAssert.Has(Assert.Single(JobStore.FindCorruptFiles(_directory.Path, checkpoint)), name);
+        MessageAssert.Has(Assert.Single(FindCorruptFiles(_directory.Path, checkpoint)), name);
     }
+
+    private static IEnumerable<string> FindCorruptFiles(string directory, StoreCheckpoint checkpoint) =>
+        checkpoint.Files.Select(file => CheckpointFileCheck.FindProblem(file, directory)).OfType<string>();
 }

@@ -139,6 +139,7 @@ internal static class HttpExamples
         ("ClearAlert", """{"node": "n9", "alert": "DISK_FULL"}"""),
         ("SkipEntry", """{"index": "1"}"""),
         ("FinalizeUpgrade", "{}"),
+        ("RewriteStores", "{}"),
         ("PauseCluster", """{"note": "for a test"}"""),
         ("ResumeCluster", """{"maintenance": true}"""),
         ("GetForecast", """{"minutes": 3}"""),

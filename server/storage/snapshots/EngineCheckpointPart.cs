@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Raft;
@@ -7,27 +6,28 @@ using Sched.Store.Disk;
 
 namespace Sched.Server.Storage;
 
-/// <summary>The engine's part of a checkpoint: one file in the checkpoint directory.</summary>
+/// <summary>The engine's part of a checkpoint: its <see cref="SnapshotFiles"/>.</summary>
 internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost host) : ICheckpointPart
 {
-    private const string FileName = CheckpointFileCheck.SnapshotFileName;
     private const string PartName = "engine";
 
-    // Snapshot writes are throttled because the Raft log shares the disk. Throttling stops once the snapshot's
-    // copy-on-write pages exceed this size.
+    // Writing is no longer throttled once the snapshot's copy-on-write pages exceed this size.
     private const long MaxCopyOnWriteBytes = 256L << 20;
-    private const long WriteBytesPerSecond = 50L << 20;
-    private const long LargeSnapshotBytesPerSecond = 200L << 20;
-    private const long LargeSnapshotThresholdBytes = 1L << 30;
 
     private HostSnapshot? _snapshot;
 
-    // Loads the engine's file in the background while the store is being opened, which takes longer.
-    private Task<LoadedState>? _loadTask;
+    // Loads the engine's files in the background while the store is being opened, which takes longer.
+    private Task<(LoadedState State, SegmentIndex Index)>? _loadTask;
+
+    // The segments of the latest checkpoint, and of the one that is being written.
+    private SegmentIndex _latestSegments = new();
+    private SegmentIndex? _newSegments;
 
     public string Name => PartName;
 
     public MemoryBudget MemoryBudget { get; init; } = new(limitBytes: 0);
+
+    public SnapshotFiles Files { get; init; } = new(directory.Path, host);
 
     /// <summary>
     /// Snapshots an empty state to warm up the JIT. Otherwise compiling the snapshot code would delay applying log
@@ -43,7 +43,6 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     /// Modifies the engine state in a checkpoint, offline. If the manifest belongs to another checkpoint part, it is
     /// returned unchanged.
     /// </summary>
-    [SuppressMessage("ApiDesign", "RS0030", Justification = "The directory is retired until it is complete.")]
     public static PartManifest ModifyOffline(string dataDirectory, PartManifest saved, Action<JobEngine> change)
     {
         if (saved.Name != PartName)
@@ -51,24 +50,14 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
             return saved;
         }
 
-        var path = Path.Combine(dataDirectory, saved.Files[0].Path);
         using var host = new EngineHost(new UnopenedStore());
-        using (var old = File.OpenRead(path))
-        {
-            host.RestoreSnapshot(old);
-        }
-
+        var files = new SnapshotFiles(dataDirectory, host);
+        var (state, segments) = files.Load(saved.Files);
+        host.SwapInState(state);
         host.RunLocked(change);
-        using (var changed = File.Create(path))
-        {
-            host.WriteSnapshot(changed);
-            changed.Flush();
-            CheckedFile.Fsync(changed.SafeFileHandle, path);
-        }
-
-        var file = HashedFile.FromFile(dataDirectory, path);
-        CheckpointFileCheck.Run(file, dataDirectory);
-        return saved with { Files = [file] };
+        var path = Path.Combine(dataDirectory, saved.Files[0].Path);
+        var (changed, _) = files.Write(host.TakeSnapshot(), path, segments, static () => true, CancellationToken.None);
+        return saved with { Files = changed };
     }
 
     /// <summary>Decodes a snapshot with little memory, and returns its rules; null for another part.</summary>
@@ -78,7 +67,7 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     /// <exception cref="UnsupportedFormatException">The file is intact, but this build cannot decode it.</exception>
     public static Rules? CheckFormat(string dataDirectory, PartManifest saved, string? version)
     {
-        if (saved is not { Name: PartName, Files: [var snapshot] })
+        if (saved is not { Name: PartName, Files: [var snapshot, ..] })
         {
             return null;
         }
@@ -99,43 +88,45 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     }
 
     // Called between entries, so the snapshot holds exactly the state at this index.
-    public void CaptureState(long index) => _snapshot = host.TakeSnapshot();
+    public void CaptureState(long index) => (_snapshot, _newSegments) = (host.TakeSnapshot(), null);
 
     public Task<PartManifest> WriteStateAsync(string checkpointDirectory, CancellationToken token)
     {
-        var path = Path.Combine(checkpointDirectory, FileName);
-        var (file, bytesPerSecond) = WriteSnapshotFile(path, token);
-        VerifySnapshotFile(path, bytesPerSecond, token);
-        return Task.FromResult(new PartManifest(Name, default, [file]));
+        using var snapshot = _snapshot ?? throw new InvalidOperationException("No checkpoint has been started.");
+        _snapshot = null;
+        (var files, _newSegments) = Files.Write(
+            snapshot, Path.Combine(checkpointDirectory, CheckpointFileCheck.SnapshotFileName), _latestSegments,
+            () => snapshot.CopyOnWriteBytes > MemoryBudget.ScaleToMemoryLimit(MaxCopyOnWriteBytes), token);
+        return Task.FromResult(new PartManifest(Name, default, files));
     }
 
-    // Releases the snapshot, which ends copy-on-write in the engine.
+    // Releases the snapshot, which ends copy-on-write in the engine, and frees the space of its new segments.
     public void DiscardCapturedState()
     {
         _snapshot?.Dispose();
-        _snapshot = null;
+        Files.DeleteNewSegments(_newSegments ?? _latestSegments, _latestSegments);
+        (_snapshot, _newSegments) = (null, null);
     }
 
     public void PrefetchState(PartManifest manifest, string checkpointDirectory)
     {
         DiscardLoadedState();
-        _loadTask = Task.Run(() =>
-        {
-            using var file = File.OpenRead(Path.Combine(checkpointDirectory, FileName));
-            return host.LoadState(file);
-        });
+        _loadTask = Task.Run(() => Files.Load(manifest.Files));
     }
 
     public void WaitForPrefetch() => _loadTask?.GetAwaiter().GetResult();
 
     public void LoadState(PartManifest? manifest, string? checkpointDirectory)
     {
+        (_latestSegments, _newSegments) = (new SegmentIndex(), null);
+
         // Without a checkpoint there is nothing to load. Opening the store has already reset the engine.
         if (manifest is not null)
         {
             var loading = _loadTask ?? throw new InvalidOperationException("The checkpoint is not being read.");
             _loadTask = null;
-            host.SwapInState(loading.GetAwaiter().GetResult());
+            (var state, _latestSegments) = loading.GetAwaiter().GetResult();
+            host.SwapInState(state);
             directory.EnsureClusterIdMatches(host.Read(static engine => engine.ClusterId));
         }
     }
@@ -150,7 +141,7 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
 
     public void VerifyNewFiles(PartManifest manifest, string checkpointDirectory, PartManifest? previous)
     {
-        // Nothing to do: WriteStateAsync has read the snapshot back from the disk, and checked its checksums.
+        // Nothing to do: WriteStateAsync has read the new files back from the disk.
     }
 
     public IReadOnlyList<HashedFile> GetFiles(PartManifest manifest) => manifest.Files;
@@ -160,10 +151,14 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
         // Nothing to do: the engine is reset when the store's checkpoint part is closed.
     }
 
+    // A new checkpoint has been committed, or one has been loaded.
     public void DeleteUnreferencedFiles(IReadOnlyList<PartManifest> kept)
     {
-        // The file is deleted together with the checkpoint's directory.
+        (_latestSegments, _newSegments) = (_newSegments ?? _latestSegments, null);
+        Files.DeleteSegmentsExcept(kept.SelectMany(static manifest => manifest.Files));
     }
+
+    public void DeleteExternalFiles() => Files.DeleteSegmentsExcept([]);
 
     // Frees the loaded engine state after a checkpoint's store fails to open. Otherwise there may not be enough memory
     // to load another checkpoint.
@@ -173,45 +168,11 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
         _loadTask = null;
         try
         {
-            loading?.GetAwaiter().GetResult().Dispose();
+            loading?.GetAwaiter().GetResult().State.Dispose();
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {
             // The state is being discarded, so a failure to load it does not matter.
-        }
-    }
-
-    // Writes the snapshot. Returns the file, and the rate limit that was used.
-    private (HashedFile File, long BytesPerSecond) WriteSnapshotFile(string path, CancellationToken token)
-    {
-        using var snapshot = _snapshot ?? throw new InvalidOperationException("No checkpoint has been started.");
-        _snapshot = null;
-        var bytesPerSecond =
-            snapshot.SizeBytes > LargeSnapshotThresholdBytes ? LargeSnapshotBytesPerSecond : WriteBytesPerSecond;
-        using var file = ThrottledStream.Create(
-            path,
-            bytesPerSecond,
-            () => snapshot.CopyOnWriteBytes > MemoryBudget.ScaleToMemoryLimit(MaxCopyOnWriteBytes),
-            token);
-        snapshot.WriteTo(file);
-        file.Flush();
-        return (file.GetWrittenFile(directory.Path), bytesPerSecond);
-    }
-
-    // Verifies that the new snapshot can be read back, because committing this checkpoint deletes an older one.
-    private void VerifySnapshotFile(string path, long bytesPerSecond, CancellationToken token)
-    {
-        try
-        {
-            using var file = ThrottledStream.OpenRead(path, bytesPerSecond, token);
-            host.VerifySnapshot(file);
-        }
-        catch (Exception e) when (e is InvalidDataException or UnsupportedFormatException)
-        {
-            throw new InvalidDataException(
-                $"The new checkpoint was written but cannot be read: {e.Message} Older checkpoints are kept, and "
-                + "the log grows. If this happens again only on this node, its disk is failing: replace the node. "
-                + "If it happens on every node, it is a bug: please report it.", e);
         }
     }
 }

@@ -16,11 +16,9 @@ internal static class StoreWriteLimit
     // The remaining 10 TB let the accepted jobs finish.
     private const long RejectionTb = (StoreFormat.MaxBytesWritten / BytesPerTb) - 10;
 
-    /// <summary>
-    /// Whether a restore should rewrite the store, which doubles its time and disk space. The threshold is well below
-    /// the alert's, because a backup may come from a node that has written less than the one that raised it.
-    /// </summary>
-    public static bool ShouldReset(long bytesWritten) => bytesWritten / BytesPerTb >= AlertTb / 2;
+    /// <summary>Whether a rewrite is due. One that is blocked has months until the alert.</summary>
+    public static bool ShouldRewrite(long bytesWritten) =>
+        bytesWritten >= (StorageTestHooks.BytesBeforeRewrite ?? AlertTb / 2 * BytesPerTb);
 
     public static void UpdateAlert(NodeAlerts alerts, long bytesWritten)
     {
@@ -29,7 +27,7 @@ internal static class StoreWriteLimit
             NodeAlerts.StoreWriteLimit,
             writtenTb < AlertTb ? null
                 : $"This node's store has written {writtenTb} TB. Submissions are rejected from {RejectionTb} TB. "
-                    + "Plan a backup and restore, which resets the count.",
+                    + "A rewrite resets the count. To see why it has not run: schedctl cluster status",
             writtenTb < RejectionTb ? null : ApiErrors.StoreWriteLimitReached(RejectionTb));
     }
 }

@@ -1,0 +1,168 @@
+using System.Buffers.Binary;
+using Sched.Engine;
+using Sched.Server.Health;
+using Sched.Server.Membership;
+using Sched.Server.Peers;
+using Sched.Server.Platform;
+using Sched.Server.Storage;
+using Sched.V1;
+
+namespace Sched.Server.Monitors;
+
+/// <summary>
+/// Rewrites this node's store when it is due. A rewrite competes with the Raft log and with deliveries for the disk, so
+/// the members take turns, and a leader hands over first.
+/// </summary>
+internal sealed partial class StoreRewriteMonitor(
+    Replica node, NodeStatus status, PeerTable peers, LeadershipTransfer leadershipTransfer, StoreCheckpointPart store,
+    StoreRewriter rewriter, StoreCompactor compactor, ILogger<StoreRewriteMonitor> logger)
+{
+    // Its value is a log index. A store whose generation is older must be rewritten.
+    private const string RequestSettingName = "store-rewrite";
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(10);
+
+    private volatile bool _isCopying;
+    private (long At, string Reason)? _lastFailure;
+
+    /// <summary>Up to date with the applied entries, so that no report misses a request that it has applied.</summary>
+    public StoreRewrite State =>
+        _isCopying ? StoreRewrite.Copying
+        : store.HasOldGeneration ? StoreRewrite.Finishing
+        : !IsDue() ? StoreRewrite.Unspecified
+        : status.Alerts.IsFiring(NodeAlerts.StoreRewriteBlocked) ? StoreRewrite.Blocked
+        : StoreRewrite.Waiting;
+
+    /// <summary>Returns the command that makes every node rewrite its store.</summary>
+    /// <exception cref="Grpc.Core.RpcException">The feature level is too low.</exception>
+    public static PutSetting CreateRequest(JobEngine engine)
+    {
+        ApiErrors.ThrowIf(engine.Rules.RewritesStores ? null : ApiErrors.FeatureNotEnabled(
+            $"A rewrite needs feature level {FeatureLevels.Version1Rc3}.", FeatureLevels.Version1Rc3));
+        var value = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(value, engine.LastAppliedIndex + 1);
+        return new PutSetting(RequestSettingName, value);
+    }
+
+    /// <summary>Whose turn it is: a member that copies continues, and the leader goes last.</summary>
+    public static string? ChooseNext(IEnumerable<(string Name, StoreRewrite State, bool IsLeader)> members) => members
+        .Where(static member => member.State is StoreRewrite.Copying or StoreRewrite.Waiting)
+        .OrderBy(static member => member.State == StoreRewrite.Copying ? 0 : member.IsLeader ? 2 : 1)
+        .ThenBy(static member => member.Name, StringComparer.Ordinal)
+        .FirstOrDefault().Name;
+
+    public PeriodicTask CreatePeriodicTask() => new(CheckInterval, RewriteIfDueAsync, logger);
+
+    private async Task RewriteIfDueAsync(CancellationToken token)
+    {
+        // The old files go first, so that the disk never holds three copies.
+        if (store.HasOldGeneration)
+        {
+            compactor.RequestCheckpoints();
+            return;
+        }
+
+        var isDue = IsDue();
+        var obstacle = isDue ? FindObstacle() : null;
+        status.Alerts.RaiseOrResolve(NodeAlerts.StoreRewriteBlocked, obstacle);
+        if (isDue && obstacle is null && !status.IsStopping && peers.PeerLinks.All(IsHealthy) && IsOwnTurn())
+        {
+            await RewriteAsync(token);
+        }
+
+        static bool IsHealthy(PeerLink link) =>
+            link is { IsReachable: true, LastReport: { TotalFetchBytes: 0, IsOutOfSpace: false } };
+    }
+
+    private bool IsDue() => node.Host.Read(engine =>
+    {
+        var request = engine.Cluster.FindSetting(RequestSettingName).Span;
+        var requestedIndex = request.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(request);
+        var generation = store.Generation.Index;
+        return engine.Rules.RewritesStores && engine.LastAppliedIndex > generation
+            && (requestedIndex > generation || StoreWriteLimit.ShouldRewrite(store.BytesWrittenSinceRewrite));
+    });
+
+    // Reports are a moment old, so two members may begin together. The one that comes second then gives way.
+    private bool IsOwnTurn() => node.Settings.Name == ChooseNext(
+    [
+        (node.Settings.Name, _isCopying ? StoreRewrite.Copying : StoreRewrite.Waiting, node.IsLeading),
+        .. peers.PeerLinks.Where(static link => link.IsReachable)
+            .Select(static link => (link.Member.Name, link.LastReport!.StoreRewrite, link.LastReport.IsLeader)),
+    ]);
+
+    private string? FindObstacle()
+    {
+        var (diskBytes, memoryBytes) = store.EstimateRewrite();
+        var (spareBytes, memory) = (store.GetSpareBytes(), status.Memory);
+        return _lastFailure is var (at, reason) && node.Time.GetElapsedTime(at) < RetryDelay
+                ? $"The last rewrite of this node's store failed, and is repeated after ten minutes: {reason}"
+            : diskBytes > spareBytes
+                ? $"The copy of this node's store needs {diskBytes >> 20:N0} MB, but the disk has "
+                    + $"{Math.Max(0, spareBytes) >> 20:N0} MB beyond its reserve. Enlarge the disk."
+            : memory.LimitBytes > 0 && memoryBytes > memory.LimitBytes - memory.UsedBytes
+                ? $"The copy of this node's store needs {memoryBytes >> 20:N0} MB of memory, but "
+                    + $"{(memory.LimitBytes - memory.UsedBytes) >> 20:N0} MB are free. Give the node more memory."
+            : null;
+    }
+
+    private async Task RewriteAsync(CancellationToken stopping)
+    {
+        _isCopying = true;
+        var startedAt = node.Time.GetTimestamp();
+        compactor.Suspend();
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping, store.Closing);
+        try
+        {
+            if (node.IsLeading && peers.PeerLinks.Count > 0)
+            {
+                await leadershipTransfer.TransferAsync(null, cancellation.Token);
+            }
+
+            Log.Began(logger, store.LogBytes >> 20);
+            await rewriter.RewriteAsync(ThrowIfBlocked, cancellation.Token);
+            Log.Switched(logger, node.Time.GetElapsedTime(startedAt).TotalSeconds, store.LogBytes >> 20);
+        }
+        catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
+        {
+            // It is another member's turn, or this node installs a checkpoint.
+        }
+        catch (Exception e) when (e is IOException or CorruptRecordException)
+        {
+            _lastFailure = (node.Time.GetTimestamp(), e.Message);
+            if (e is CorruptRecordException corruption)
+            {
+                status.Alerts.ReportCorruption(corruption);
+            }
+        }
+        finally
+        {
+            compactor.Resume();
+            _isCopying = false;
+        }
+    }
+
+    private void ThrowIfBlocked()
+    {
+        if (status.Disk.IsLowOnSpace || status.IsMemoryFull)
+        {
+            throw new IOException($"The node ran short of {(status.IsMemoryFull ? "memory" : "disk space")}.");
+        }
+
+        if (!IsOwnTurn())
+        {
+            throw new OperationCanceledException();
+        }
+    }
+
+    private static partial class Log
+    {
+        [LoggerMessage(1, LogLevel.Information, "Rewriting the store, which has {Megabytes} MB.")]
+        public static partial void Began(ILogger logger, long megabytes);
+
+        [LoggerMessage(2, LogLevel.Information,
+            "Rewrote the store in {Seconds:0.0} s. It has {Megabytes} MB. The old files go after two checkpoints.")]
+        public static partial void Switched(ILogger logger, double seconds, long megabytes);
+    }
+}
