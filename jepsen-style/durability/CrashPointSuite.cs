@@ -7,9 +7,9 @@ using Sched.Tests.Production;
 namespace Sched.JepsenStyle.Durability;
 
 /// <summary>
-/// Simulates a crash after every file system step of a node: during its first start, log rotation, checkpoints and
-/// offline commands. The node must always restart with every acknowledged job. Instead of killing the process, the
-/// suite pauses it and copies its files as a kill or a power loss would leave them.
+/// Simulates a crash after every file system step of a node: during its first start, log rotation, checkpoints, a
+/// rewrite of the store and offline commands. The node must always restart with every acknowledged job. Instead of
+/// killing the process, the suite pauses it and copies its files as a kill or a power loss would leave them.
 /// </summary>
 internal sealed class CrashPointSuite(string schedd)
 {
@@ -118,8 +118,11 @@ internal sealed class CrashPointSuite(string schedd)
         var log = LogFilesOf(node);
         await WatchAsync(Work, library, node, async () =>
         {
+            Settings.ShareSegments(node);
             node.Start();
-            while (LogFilesOf(node).Intersect(log).Any())
+            await SubmitAsync(client, 1, cancellation);
+            await node.SchedctlAsync("cluster", "rewrite-stores");
+            while (LogFilesOf(node).Intersect(log).Any() || File.Exists($"{node.Directory}/store/hlog.0"))
             {
                 await SubmitAsync(client, 1, cancellation);
             }

@@ -4,6 +4,7 @@ namespace Sched.JepsenStyle.Durability;
 
 /// <summary>
 /// Kills a node under load while it writes a checkpoint, installs a checkpoint or joins the cluster, then restarts it.
+/// The nodes also rewrite their stores all the time.
 /// </summary>
 internal sealed class CrashSuite(string schedd)
 {
@@ -14,7 +15,10 @@ internal sealed class CrashSuite(string schedd)
     private static readonly (string What, string[] Steps)[] Plans =
     [
         ("joining", ["node.json", "members", "wal/", "incoming/", "INSTALLING", "CURRENT"]),
-        ("checkpoint", [".tmp/engine", ".tmp/manifest", "checkpoints/", "CURRENT.tmp", "CURRENT", "cpr-checkpoints/"]),
+        (
+            "checkpoint",
+            [".tmp/engine", "segments/", ".tmp/manifest", "checkpoints/", "CURRENT.tmp", "CURRENT", "cpr-checkpoints/"]
+        ),
         ("installation", ["incoming/store", "incoming/checkpoints", "INSTALLING", "CURRENT.tmp", "checkpoints/"]),
     ];
 
@@ -25,6 +29,7 @@ internal sealed class CrashSuite(string schedd)
             Seed = seed,
             Settings = Settings.OftenCheckpoints,
         };
+        Array.ForEach(cluster.Nodes, Settings.ShareSegmentsAndRewriteOften);
         await cluster.StartAsync(CancellationToken.None);
         for (var i = 0; i < rounds; i++)
         {

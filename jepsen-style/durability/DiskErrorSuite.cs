@@ -41,6 +41,7 @@ internal sealed class DiskErrorSuite(string schedd)
             Settings = Settings.OftenCheckpoints,
         };
         var shims = cluster.Nodes.ToDictionary(static node => node, node => new DiskShim(library, node));
+        Array.ForEach(cluster.Nodes, Settings.ShareSegmentsAndRewriteOften);
         try
         {
             await cluster.StartAsync(CancellationToken.None);

@@ -111,7 +111,7 @@ internal static class DurabilityCommand
         (CrashPointSuite.Kind, 4, 10_000,
             (seed, rounds, directory) => new CrashPointSuite(schedd).RunAsync(seed, rounds, directory)),
         (DiskFullSuite.Kind, 0, 3, new DiskFullSuite(schedd, 600, 160, submitters: 4).RunAsync),
-        (DiskErrorSuite.Kind, 1, 28, new DiskErrorSuite(schedd).RunAsync),
+        (DiskErrorSuite.Kind, 1, 36, new DiskErrorSuite(schedd).RunAsync),
         (CrashSuite.Kind, 1, 30, new CrashSuite(schedd).RunAsync),
         (BadNetworkSuite.Kind, 1, 15, new BadNetworkSuite(schedd).RunAsync),
         (SyncTraceSuite.Kind, 1, 5, new SyncTraceSuite(schedd).RunAsync),

@@ -1,3 +1,5 @@
+using Sched.Tests.Nodes;
+
 namespace Sched.JepsenStyle.Durability;
 
 /// <summary>Node settings for the durability rounds.</summary>
@@ -16,4 +18,14 @@ internal static class Settings
         "--log-lag-alert-entries",
         "500", "--log-max-entries", "1000", "--disk-reserve-mb", "50",
     ];
+
+    /// <summary>Makes checkpoints share segments from the node's next start on, although its state is small.</summary>
+    public static void ShareSegments(NodeProcess node) => node.InjectFault("SCHED_TEST_SHARE_SEGMENTS", "1");
+
+    /// <summary>Also makes the node rewrite its store every few seconds.</summary>
+    public static void ShareSegmentsAndRewriteOften(NodeProcess node)
+    {
+        ShareSegments(node);
+        node.InjectFault("SCHED_TEST_REWRITE_BYTES", "200000");
+    }
 }

@@ -47,6 +47,7 @@ internal sealed class SyncTraceSuite(string schedd)
         foreach (var node in cluster.Nodes)
         {
             ShimLibrary.Preload(library, node, "SHIM_TRACE", TraceOf(node));
+            Settings.ShareSegments(node);
         }
 
         await cluster.StartAsync(CancellationToken.None);

@@ -17,7 +17,7 @@ internal sealed record DiskErrorPlan(DiskFault Fault, string Place, int Spared, 
     private const string CheckpointFile = ".tmp/";
 
     private static readonly string[] Places =
-        ["wal/", Vote, CheckpointFile, "store/hlog", "store/checkpoints", "CURRENT", Incoming];
+        ["wal/", Vote, CheckpointFile, "/hlog", "-checkpoints/", "CURRENT", Incoming, "segments/", "store/rewrite-"];
 
     /// <summary>Whether the file is written only when the term changes.</summary>
     public bool NeedsElection => Place is Vote;
@@ -25,7 +25,7 @@ internal sealed record DiskErrorPlan(DiskFault Fault, string Place, int Spared, 
     /// <summary>Whether the target file is written only while installing a checkpoint from the leader.</summary>
     public bool NeedsInstallation => Place is Incoming;
 
-    /// <summary>Generates a plan from a seed. Any 28 consecutive seeds cover every fault in every place.</summary>
+    /// <summary>Generates a plan from a seed. Any 36 consecutive seeds cover every fault in every place.</summary>
     public static DiskErrorPlan Of(int seed)
     {
         var random = new Random(seed);

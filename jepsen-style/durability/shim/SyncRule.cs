@@ -10,8 +10,8 @@ namespace Sched.JepsenStyle.Durability.Shim;
 /// makes startup resume the installation.</item>
 /// <item>A removal from the data directory's root, such as a marker's, is synced before the same thread's next
 /// rename.</item>
-/// <item>A checkpoint is renamed into place only after the store's directories and checkpoint files are synced.
-/// </item>
+/// <item>A checkpoint is renamed into place only after the segments and the store's directories and checkpoint files
+/// are synced.</item>
 /// </list>
 /// Each chain of steps runs on one thread, and never depends on another chain's partial work.
 /// </summary>
@@ -23,6 +23,7 @@ internal sealed class SyncRule
     private const string Checkpoints = "checkpoints";
     private const string Temporary = ".tmp";
     private const string Store = "store/";
+    private const string Segments = "segments";
     private const string StoreLog = "store/hlog.";
 
     // This socket file is exempt from the rules, because a node removes a stale socket at startup.
@@ -122,11 +123,11 @@ internal sealed class SyncRule
             _names.Where(path => IsIn(path, from + "/")), $"{to} is renamed into place with the unsynced entry");
         if (from == to + Temporary && DirectoryOf(to) == Checkpoints)
         {
-            Tell(_names.Where(IsOfStore), $"{to} is committed with the unsynced entry");
+            Tell(_names.Where(IsShared), $"{to} is committed with the unsynced entry");
 
             // Exempt the store log: it keeps growing past the checkpoint, so its tail may be unsynced.
             Tell(
-                _bytes.Where(static path => IsOfStore(path) && !path.StartsWith(StoreLog, StringComparison.Ordinal)),
+                _bytes.Where(static path => IsShared(path) && !path.StartsWith(StoreLog, StringComparison.Ordinal)),
                 $"{to} is committed with unsynced data in");
         }
 
@@ -155,7 +156,8 @@ internal sealed class SyncRule
     private void Tell(IEnumerable<string> paths, string what) =>
         _breaches.AddRange(paths.Select(path => $"{what} {path}"));
 
-    private static bool IsOfStore(string path) => IsIn(path, Store) && !path.EndsWith(Delta, StringComparison.Ordinal);
+    private static bool IsShared(string path) =>
+        IsIn(path, Segments) || (IsIn(path, Store) && !path.EndsWith(Delta, StringComparison.Ordinal));
 
     private static bool IsIn(string path, string place) =>
         path == place || path.StartsWith(place.EndsWith('/') ? place : place + "/", StringComparison.Ordinal);
