@@ -247,7 +247,7 @@ MEASURE = SCHED_PROGRAMS="$(or $(SCHED_PROGRAMS),$(DIR))" $(OUTPUT)/ClusterBench
 bench-top-of-the-hour: build $(MEASURED) ## Measure spikes from a cold store on limited disks (root, up to an hour).
 	@$(MEASURE) top-of-the-hour $(ARGS)
 
-bench-backlog: build $(MEASURED) ## Measure a failover, a restart and a replacement with 30 million jobs.
+bench-backlog: build $(MEASURED) ## Measure 10,000 jobs/s and a failover with 100 million jobs (root, 20 minutes).
 	@$(MEASURE) backlog $(ARGS)
 
 # Cancel, reschedule, and set and cancel by unique key. ARGS="--disk limited" makes the store cold, and requires root.

@@ -68,8 +68,8 @@ internal sealed class BacklogBenchmark(HarnessRun harness)
             : harness.StartOnLimitedDisksAsync(_memoryBytes, expectedJobs, cancellation, requiresTls: false));
         await LoadAsync(cluster, cancellation);
         return await RunUnderLoadAsync(cluster, cancellation)
-            && (!_phases.Contains("spike") || await RunSpikeAsync(cluster, cancellation))
-            && (!_phases.Contains("restore") || await RestoreAsync(cluster, cancellation));
+            & (!_phases.Contains("spike") || await RunSpikeAsync(cluster, cancellation))
+            & (!_phases.Contains("restore") || await RestoreAsync(cluster, cancellation));
     }
 
     private async Task LoadAsync(LocalCluster cluster, CancellationToken cancellation)
@@ -159,6 +159,11 @@ internal sealed class BacklogBenchmark(HarnessRun harness)
             var leader = await cluster.FindLeaderAsync(cancellation);
             var follower = cluster.Nodes.First(node => node != leader);
             await MeasureAsync("replacement", follower, () => recoveries.ReplaceAsync(follower), _settle);
+        }
+
+        if (_phases.Contains("rewrite"))
+        {
+            await MeasureAsync("rewrite", null, recoveries.RewriteStoresAsync, _settle);
         }
 
         return phases;

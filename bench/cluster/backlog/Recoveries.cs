@@ -23,6 +23,19 @@ internal sealed class Recoveries(LocalCluster cluster, CancellationToken cancell
         await CatchUpAsync(node);
     }
 
+    /// <summary>Returns when every node uses its new store.</summary>
+    public async Task RewriteStoresAsync()
+    {
+        using var client = cluster.NewClient();
+        var request = await client.Cluster().RewriteStoresAsync(new(), cancellationToken: cancellation);
+        while (!(await client.ReadClusterAsync(cancellation)).Members.All(member =>
+            member.AppliedIndex >= request.Revision
+            && member.StoreRewrite is V1.StoreRewrite.Unspecified or V1.StoreRewrite.Finishing))
+        {
+            await Task.Delay(PollInterval, cancellation);
+        }
+    }
+
     /// <summary>Kills a node, and deletes its data.</summary>
     public async Task DeleteAsync(LocalNode node)
     {
