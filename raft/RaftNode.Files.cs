@@ -110,7 +110,8 @@ public sealed partial class RaftNode
     }
 
     // True while another node needs the log entries after the previous checkpoint. One that is downloading it would
-    // otherwise need a newer checkpoint as soon as its download finishes. One that restarts would need a download.
+    // otherwise need a newer checkpoint as soon as its download finishes. One that restarts would need a download. A
+    // checkpoint that may be corrupt is never kept, because its download would fail again and again.
     private bool IsPreviousCheckpointPinned(TimeSpan sinceTruncation)
     {
         var (requestedAt, (latest, previous)) = (Volatile.Read(ref _lastFileRequestAt), _checkpoints.Current);
@@ -119,6 +120,6 @@ public sealed partial class RaftNode
         var isRestarting = sinceTruncation < _options.CheckpointPolicy.MinInterval * IntervalsForRestart
             && _options.Peers.LowestLogIndex is var index && index >= previous.Index && index < latest.Index;
         return (isDownloading || isRestarting) && RetainedEntryCount < _options.MaxRetainedEntries
-            && _options.Host.AvailableDiskBytes > 0;
+            && _options.Host.AvailableDiskBytes > 0 && !_options.CheckpointObserver.IsCorruptionKnown;
     }
 }

@@ -239,6 +239,9 @@ public sealed partial class JobStore : IJobStore, IDisposable
     public Task<StoreCheckpoint> CompleteCheckpointAsync(CancellationToken cancellationToken) =>
         _checkpointer.CompleteCheckpointAsync(cancellationToken);
 
+    /// <summary>Waits until an abandoned checkpoint, if any, has ended, so that the store can be closed.</summary>
+    public Task WaitForAbandonedCheckpointAsync() => _checkpointer.WaitForFasterAsync(CancellationToken.None);
+
     /// <summary>
     /// Deletes the files that none of the given checkpoints needs. Call this only once their manifests are durable. The
     /// list must include any checkpoints that other nodes are still downloading.

@@ -37,6 +37,9 @@ public sealed class StoreCopier : IDisposable
         (_target, Address, _firstEndAddress) = (target, source.Log.BeginAddress, source.Log.TailAddress);
     }
 
+    /// <summary>Whether every block with an obsolete job is split, even if its live jobs then take more space.</summary>
+    public bool SplitsBlocks { get; set; }
+
     /// <summary>The source's address up to which the copy is complete.</summary>
     public long Address { get; private set; }
 
@@ -70,7 +73,10 @@ public sealed class StoreCopier : IDisposable
 
     private void CopyLiveRecords(long end)
     {
-        var scan = new LivenessScan(_source, _reader, _liveness, _faultLatch) { KeepsObsoleteJobsInBlocks = false };
+        var scan = new LivenessScan(_source, _reader, _liveness, _faultLatch)
+        {
+            KeepsObsoleteJobsInBlocks = !SplitsBlocks,
+        };
         scan.AddRecords(Address, end);
         scan.MarkObsolete();
         var shortened = scan.RunsToDropPayload.Select(RecordKey.OfJob).ToHashSet();

@@ -21,6 +21,10 @@ internal sealed partial class CheckpointScrubber(
     private readonly CancellationTokenSource _stopCancellation = new();
     private Task _scrubTask = Task.CompletedTask;
     private string? _corruptPath;
+    private long? _latestIndexAtCorruption;
+
+    /// <inheritdoc cref="ICheckpointObserver.IsCorruptionKnown"/>
+    public Func<bool> IsCorruptionKnown { get; init; } = static () => false;
 
     public void Start() => _scrubTask = Task.Factory.StartNew(
         RunScrubLoop, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -40,11 +44,9 @@ internal sealed partial class CheckpointScrubber(
         {
             try
             {
-                // Once newer checkpoints do without the corrupt file, another scrub can end the alert.
-                if (waited >= ScrubInterval
-                    || (_corruptPath is not null && !IsInUse(file => file.Path == _corruptPath)))
+                if (waited >= ScrubInterval || MayBeRepaired())
                 {
-                    (waited, _corruptPath) = (TimeSpan.Zero, null);
+                    (waited, _corruptPath, _latestIndexAtCorruption) = (TimeSpan.Zero, null, null);
                     VerifyCheckpoints();
                 }
             }
@@ -109,6 +111,15 @@ internal sealed partial class CheckpointScrubber(
             _stopCancellation.Token.WaitHandle.WaitOne(throttle.RequiredDelay);
             _stopCancellation.Token.ThrowIfCancellationRequested();
         }
+    }
+
+    // Once both checkpoints have been replaced, and do without the corrupt file, another scrub can end the alert.
+    private bool MayBeRepaired()
+    {
+        var (latest, previous) = checkpoints.Current;
+        _latestIndexAtCorruption = IsCorruptionKnown() ? _latestIndexAtCorruption ?? latest.Index : null;
+        return (previous.Index > _latestIndexAtCorruption || _corruptPath is not null)
+            && !IsInUse(file => file.Path == _corruptPath);
     }
 
     private string? FindManifestProblem(CheckpointId checkpoint)

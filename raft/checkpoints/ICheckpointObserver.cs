@@ -3,6 +3,9 @@ namespace Sched.Raft;
 /// <summary>Supplies the digest of each checkpoint, and receives the results of checkpoints and scrubs.</summary>
 public interface ICheckpointObserver
 {
+    /// <summary>Whether a corrupt file has been found, in any way, since the last scrub that found none.</summary>
+    bool IsCorruptionKnown => false;
+
     /// <summary>Returns the state digest. Never called while an entry is being applied.</summary>
     ReadOnlyMemory<byte> ReadStateDigest();
 

@@ -63,8 +63,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </summary>
     /// <remarks>
     /// Check the disk. If the file is in <c>segments</c> or <c>checkpoints</c>, keep the node running: it writes the
-    /// file again, and the alert ends by itself. If the message says that a restart rebuilds the file, restart the
-    /// node. Otherwise
+    /// file again, and the alert ends once it has verified all its files. If the message says that a restart rebuilds
+    /// the file, restart the node. Otherwise
     /// <see href="docs/operate/high-availability.md">replace the node</see>. If it is the only one, run 'schedctl alert
     /// clear NODE FILE_CORRUPT' and take a backup, because a newer checkpoint may not need the file. If that fails,
     /// <see href="docs/operate/disaster-recovery.md">repair the store</see>.

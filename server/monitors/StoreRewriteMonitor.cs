@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Sched.Engine;
+using Sched.Raft;
 using Sched.Server.Health;
 using Sched.Server.Membership;
 using Sched.Server.Peers;
@@ -15,16 +16,25 @@ namespace Sched.Server.Monitors;
 /// </summary>
 internal sealed partial class StoreRewriteMonitor(
     Replica node, NodeStatus status, PeerTable peers, LeadershipTransfer leadershipTransfer, StoreCheckpointPart store,
-    StoreRewriter rewriter, StoreCompactor compactor, ILogger<StoreRewriteMonitor> logger)
+    StoreRewriter rewriter, StoreCompactor compactor, IClusterView raft, ILogger<StoreRewriteMonitor> logger)
 {
     // Its value is a log index. A store whose generation is older must be rewritten.
     private const string RequestSettingName = "store-rewrite";
+
+    // A copy ends this far above the reserve, so that it does not make the node reject submissions.
+    private const long DiskMarginBytes = 64L << 20;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(10);
 
     private volatile bool _isCopying;
     private (long At, string Reason)? _lastFailure;
+
+    // The applied index when the rewrite became due. A report from before that cannot tell whether a member is due too.
+    private long? _dueAtIndex;
+
+    // More than the space with which an earlier copy ran short.
+    private long _minDiskBytes;
 
     /// <summary>Up to date with the applied entries, so that no report misses a request that it has applied.</summary>
     public StoreRewrite State =>
@@ -57,32 +67,33 @@ internal sealed partial class StoreRewriteMonitor(
     private async Task RewriteIfDueAsync(CancellationToken token)
     {
         // The old files go first, so that the disk never holds three copies.
-        if (store.HasOldGeneration)
+        var isDue = !store.HasOldGeneration && IsDue();
+        if (store.HasOldGeneration && !compactor.NeedsCheckpoint)
         {
             compactor.RequestCheckpoints();
-            return;
         }
 
-        var isDue = IsDue();
+        _dueAtIndex = isDue ? _dueAtIndex ?? node.Host.AppliedIndex : null;
         var obstacle = isDue ? FindObstacle() : null;
         status.Alerts.RaiseOrResolve(NodeAlerts.StoreRewriteBlocked, obstacle);
-        if (isDue && obstacle is null && !status.IsStopping && peers.PeerLinks.All(IsHealthy) && IsOwnTurn())
+        if (isDue && obstacle is null && !status.IsStopping && raft.CheckpointFetchProgress.TotalBytes == 0
+            && peers.PeerLinks.All(IsReady) && IsOwnTurn())
         {
             await RewriteAsync(token);
         }
 
-        static bool IsHealthy(PeerLink link) =>
-            link is { IsReachable: true, LastReport: { TotalFetchBytes: 0, IsOutOfSpace: false } };
+        bool IsReady(PeerLink link) =>
+            link is { IsReachable: true, LastReport: { TotalFetchBytes: 0, IsOutOfSpace: false } report }
+            && report.AppliedIndex >= _dueAtIndex;
     }
 
-    private bool IsDue() => node.Host.Read(engine =>
-    {
-        var request = engine.Cluster.FindSetting(RequestSettingName).Span;
-        var requestedIndex = request.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(request);
-        var generation = store.Generation.Index;
-        return engine.Rules.RewritesStores && engine.LastAppliedIndex > generation
-            && (requestedIndex > generation || StoreWriteLimit.ShouldRewrite(store.BytesWrittenSinceRewrite));
-    });
+    private bool IsDue() =>
+        node.Host.Read(engine => engine.Rules.RewritesStores && engine.LastAppliedIndex > store.Generation.Index)
+        && (IsRequested() || StoreWriteLimit.ShouldRewrite(store.BytesWrittenSinceRewrite));
+
+    private bool IsRequested() =>
+        node.Host.Read(static engine => engine.Cluster.FindSetting(RequestSettingName)) is { IsEmpty: false } request
+        && BinaryPrimitives.ReadInt64LittleEndian(request.Span) > store.Generation.Index;
 
     // Reports are a moment old, so two members may begin together. The one that comes second then gives way.
     private bool IsOwnTurn() => node.Settings.Name == ChooseNext(
@@ -95,40 +106,48 @@ internal sealed partial class StoreRewriteMonitor(
     private string? FindObstacle()
     {
         var (diskBytes, memoryBytes) = store.EstimateRewrite();
+        diskBytes = Math.Max(diskBytes + DiskMarginBytes, _minDiskBytes);
         var (spareBytes, memory) = (store.GetSpareBytes(), status.Memory);
+        var spareMemory = (memory.LimitBytes / 100 * MemoryPressure.LowMemoryThresholdPercent) - memory.UsedBytes;
         return _lastFailure is var (at, reason) && node.Time.GetElapsedTime(at) < RetryDelay
                 ? $"The last rewrite of this node's store failed, and is repeated after ten minutes: {reason}"
             : diskBytes > spareBytes
                 ? $"The copy of this node's store needs {diskBytes >> 20:N0} MB, but the disk has "
                     + $"{Math.Max(0, spareBytes) >> 20:N0} MB beyond its reserve. Enlarge the disk."
-            : memory.LimitBytes > 0 && memoryBytes > memory.LimitBytes - memory.UsedBytes
-                ? $"The copy of this node's store needs {memoryBytes >> 20:N0} MB of memory, but "
-                    + $"{(memory.LimitBytes - memory.UsedBytes) >> 20:N0} MB are free. Give the node more memory."
+            : memory.LimitBytes > 0 && memoryBytes > spareMemory
+                ? $"The copy of this node's store needs {memoryBytes >> 20:N0} MB of memory, but only "
+                    + $"{Math.Max(0, spareMemory) >> 20:N0} MB are left before MEMORY_LOW. Give the node more memory."
             : null;
     }
 
     private async Task RewriteAsync(CancellationToken stopping)
     {
         _isCopying = true;
-        var startedAt = node.Time.GetTimestamp();
+        var (startedAt, spareBytes) = (node.Time.GetTimestamp(), store.GetSpareBytes());
         compactor.Suspend();
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping, store.Closing);
         try
         {
+            // The suspension waits for an installation, which replaces the store.
+            if (!IsDue())
+            {
+                return;
+            }
+
             if (node.IsLeading && peers.PeerLinks.Count > 0)
             {
                 await leadershipTransfer.TransferAsync(null, cancellation.Token);
             }
 
             Log.Began(logger, store.LogBytes >> 20);
-            await rewriter.RewriteAsync(ThrowIfBlocked, cancellation.Token);
+            await rewriter.RewriteAsync(IsRequested(), () => ThrowIfBlocked(spareBytes), cancellation.Token);
             Log.Switched(logger, node.Time.GetElapsedTime(startedAt).TotalSeconds, store.LogBytes >> 20);
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
             // It is another member's turn, or this node installs a checkpoint.
         }
-        catch (Exception e) when (e is IOException or CorruptRecordException)
+        catch (Exception e) when (!stopping.IsCancellationRequested)
         {
             _lastFailure = (node.Time.GetTimestamp(), e.Message);
             if (e is CorruptRecordException corruption)
@@ -143,11 +162,17 @@ internal sealed partial class StoreRewriteMonitor(
         }
     }
 
-    private void ThrowIfBlocked()
+    private void ThrowIfBlocked(long spareBytesAtStart)
     {
-        if (status.Disk.IsLowOnSpace || status.IsMemoryFull)
+        if (store.GetSpareBytes() < DiskMarginBytes || status.Disk.IsLowOnSpace)
         {
-            throw new IOException($"The node ran short of {(status.IsMemoryFull ? "memory" : "disk space")}.");
+            _minDiskBytes = spareBytesAtStart + (spareBytesAtStart / 4);
+            throw new IOException("The node ran short of disk space.");
+        }
+
+        if (status.IsMemoryFull)
+        {
+            throw new IOException("The node ran short of memory.");
         }
 
         if (!IsOwnTurn())

@@ -31,7 +31,7 @@ internal sealed partial class StoreCheckpointPart
     /// <summary>Cancelled before the store is closed to install a checkpoint.</summary>
     public CancellationToken Closing => _closing.Token;
 
-    /// <summary>What a rewrite needs at most, if the store does not grow.</summary>
+    /// <summary>What a rewrite needs, unless the store grows or many blocks are split.</summary>
     public (long DiskBytes, long MemoryBytes) EstimateRewrite()
     {
         var next = Volatile.Read(ref _store)?.SizeForCopy(options) ?? options;

@@ -34,7 +34,7 @@ internal sealed partial class StoreCompactor(
     private int _minRetainedLevel;
 
     /// <summary>True while checkpoints are pending that will free disk space or complete an upgrade.</summary>
-    public bool NeedsCheckpoint => _checkpoints.IsPending;
+    public bool NeedsCheckpoint => _areCheckpointsRequested || _checkpoints.IsPending;
 
     /// <param name="isDiskLow">True when the disk is almost full.</param>
     /// <param name="isOutOfSpace">True when the node must write nothing until space is freed.</param>
@@ -58,8 +58,8 @@ internal sealed partial class StoreCompactor(
 
     public void Resume() => _compactionLock.Release();
 
-    /// <summary>Asks for the checkpoints that replace both current ones, unless they are pending.</summary>
-    public void RequestCheckpoints() => _areCheckpointsRequested = !NeedsCheckpoint;
+    /// <summary>Asks for the checkpoints that replace both current ones.</summary>
+    public void RequestCheckpoints() => _areCheckpointsRequested = true;
 
     public async ValueTask DisposeAsync()
     {

@@ -44,6 +44,7 @@ internal sealed record LogEvent(string Category, int Id)
     public static readonly LogEvent CheckpointWritten = new("Sched.Raft.Checkpointer", 1);
     public static readonly LogEvent CheckpointFallback = new("Sched.Raft.CheckpointStore", 1);
     public static readonly LogEvent CheckpointInstalled = new("Sched.Raft.CheckpointStore", 3);
+    public static readonly LogEvent StoreRewritten = new("Sched.Server.Monitors.StoreRewriteMonitor", 2);
     public static readonly LogEvent FailedEntryCleared = new("Sched.Raft.FailedEntryFile", 2);
     public static readonly LogEvent ReplicatedLogFailed = new("Sched.Raft.FailStop", 1);
     public static readonly LogEvent PeerConnectionRejected = new("Sched.Raft.PeerTransport", 1);

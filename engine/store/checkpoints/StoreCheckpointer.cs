@@ -185,7 +185,7 @@ internal sealed class StoreCheckpointer(
     }
 
     // FASTER never completes a checkpoint after a write error, so stop waiting on a disk fault or a timeout.
-    private async Task WaitForFasterAsync(CancellationToken cancellationToken)
+    public async Task WaitForFasterAsync(CancellationToken cancellationToken)
     {
         var done = Task.Run(() => faster.CompleteCheckpointAsync(CancellationToken.None).AsTask(), cancellationToken);
         try

@@ -24,19 +24,21 @@ internal sealed class StoreRewriter(
     private const long BytesPerCheckpoint = 256L << 20;
 
     /// <summary>Rewrites the store. Compaction must be suspended. After an exception, nothing has changed.</summary>
+    /// <param name="splitsBlocks">See <see cref="StoreCopier.SplitsBlocks"/>.</param>
     /// <param name="throwIfBlocked">Called between steps, to end the rewrite.</param>
     /// <param name="token">Cancels the rewrite. It must be cancelled when the store is about to close.</param>
     /// <exception cref="Engine.CorruptRecordException">The store is corrupt.</exception>
     /// <exception cref="IOException">The copy cannot be written.</exception>
-    public async Task RewriteAsync(Action throwIfBlocked, CancellationToken token)
+    public async Task RewriteAsync(bool splitsBlocks, Action throwIfBlocked, CancellationToken token)
     {
         token.ThrowIfCancellationRequested();
         try
         {
             var (source, target) = (store.Store, store.CreateNextStore());
             using var copier = host.Read(_ => source.OpenCopier(target, new EngineRecordLiveness(host)));
+            copier.SplitsBlocks = splitsBlocks;
             await CatchUpAsync(source, copier, target, throwIfBlocked, token);
-            await CheckpointAsync(target, withIndex: true);
+            await CheckpointAsync(target, withIndex: store.EstimateRewrite().MemoryBytes <= store.GetSpareBytes());
             await CatchUpAsync(source, copier, target, throwIfBlocked, token);
             await runBetweenCheckpoints(
                 () =>
@@ -46,6 +48,7 @@ internal sealed class StoreRewriter(
                     store.SwitchToNextStore(() => CopyRest(source, copier));
                 },
                 token);
+            await source.WaitForAbandonedCheckpointAsync();
         }
         finally
         {

@@ -70,6 +70,7 @@ internal sealed class SegmentWriter : IDisposable
         if (file is not null)
         {
             file.Flush();
+            CheckedFile.FsyncPath(Path.Combine(_dataDirectory, SegmentIndex.DirectoryName));
             Index.Files[_openNumber] = file.GetWrittenFile(_dataDirectory);
         }
     }

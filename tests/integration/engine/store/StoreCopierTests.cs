@@ -136,6 +136,7 @@ public sealed class StoreCopierTests : IDisposable
         try
         {
             using var copier = source.OpenCopier(copy, new NeededRuns(isNeeded));
+            copier.SplitsBlocks = true;
             await CopyRestAsync(copier, source);
             return copy;
         }

@@ -102,6 +102,21 @@ public sealed class StoreRewriteTests : IDisposable
         await AssertAllJobsExistAsync(client);
     }
 
+    [Fact]
+    public async Task After_a_request_the_leader_rewrites_last_and_hands_over_first()
+    {
+        _cluster = new ScheddCluster(3);
+        var leader = await _cluster.BootstrapAsync(OftenCheckpoints);
+        using var client = _cluster.NewClient();
+
+        await client.Cluster().RewriteStoresAsync(new(), cancellationToken: Stop);
+        await SubmitUntilAsync(client, () => Task.FromResult(ListGenerations(leader).Length > 0));
+
+        Assert.NotEqual(leader, await _cluster.LeaderAsync());
+        Assert.All(
+            _cluster.Nodes.Except([leader]), static node => Assert.True(node.HasLogged(LogEvent.StoreRewritten)));
+    }
+
     private static JobRequest Job(string id, string payload) =>
         new() { Id = id, Type = "t", Payload = Encoding.UTF8.GetBytes(payload), Delay = TimeSpan.FromDays(1) };
 
