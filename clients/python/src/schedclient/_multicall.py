@@ -40,7 +40,7 @@ class Call:
 
 
 class MulticallRejected(Exception):
-    """A proxy or an older node has rejected a multicall. It has had no effect, and its calls may succeed alone."""
+    """A proxy or an older node has rejected a multicall, possibly after it ran. Its calls may succeed alone."""
 
 
 # Sends a multicall, and passes its results to the function as they arrive. The function returns whether to read on.
