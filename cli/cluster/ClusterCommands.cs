@@ -73,7 +73,8 @@ internal static class ClusterCommands
     {
         var rewrite = new Command(
             "rewrite-stores",
-            "Makes each node in turn rewrite its store, which removes expired and erased data from its disk.");
+            "Makes each node in turn rewrite its store, which drops expired jobs, and erased jobs after at least an "
+                + "hour.");
         rewrite.SetAction(globals, environment, async (context, _, stop) =>
         {
             var answer = await context.CallAsync(context.Cluster.RewriteStoresAsync(new(), cancellationToken: stop));

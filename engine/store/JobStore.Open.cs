@@ -13,7 +13,9 @@ public sealed partial class JobStore
     // demand.
     private const int PagesToPreload = 1;
 
-    private const long CheckpointBytesPerSecond = 100L << 20;
+    // A third of a basic cloud volume. Only an index that would take too long is written faster.
+    private const long IndexBytesPerSecond = 40L << 20;
+    private const long MaxIndexWriteSeconds = 240;
 
     /// <summary>
     /// Opens the store from a checkpoint, or creates an empty store if none is given. Call
@@ -43,7 +45,10 @@ public sealed partial class JobStore
                 checkpoint?.LogEndAddress > checkpoint?.LogBeginAddress ? checkpoint.LogEndAddress : 0,
         };
         var log = new MonitoredDevice(logFile, logWriter, latch);
-        var pacer = new WritePacer(CheckpointBytesPerSecond, TimeProvider.System);
+        var indexBytes = JobStoreOptions.BucketBytes
+            * (checkpoint is null ? options.MinIndexBuckets : ComputeIndexBuckets(options, checkpoint));
+        var pacer =
+            new WritePacer(Math.Max(IndexBytesPerSecond, indexBytes / MaxIndexWriteSeconds), TimeProvider.System);
         var checkpointManager = new DeviceLogCommitCheckpointManager(
             new MonitoredDeviceFactory(latch, options.OpenFile, hasher, pacer),
             new DefaultCheckpointNamingScheme(StoreDirectory.GetCheckpointsDir(directory)),
@@ -89,9 +94,11 @@ public sealed partial class JobStore
     /// <param name="directory">The store's directory.</param>
     /// <param name="checkpoint">The checkpoint.</param>
     /// <param name="maxLogBytes">How many log bytes to verify by hash, newest first.</param>
+    /// <param name="maxOtherFileBytes">The size up to which other files, such as the index, are hashed.</param>
     public static IReadOnlyList<string> VerifyCheckpoint(
-        string directory, StoreCheckpoint checkpoint, long maxLogBytes = long.MaxValue) =>
-        CheckpointFiles.VerifyFiles(directory, checkpoint, maxLogBytes);
+        string directory, StoreCheckpoint checkpoint, long maxLogBytes = long.MaxValue,
+        long maxOtherFileBytes = long.MaxValue) =>
+        CheckpointFiles.VerifyFiles(directory, checkpoint, maxLogBytes, maxOtherFileBytes);
 
     // Growing an index in place would duplicate the entry of every record on disk, so it is rebuilt. It must shrink
     // only with an IndexShrinkPlan.

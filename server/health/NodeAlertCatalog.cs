@@ -44,7 +44,7 @@ internal static class NodeAlertCatalog
         (NoClockQuorum, Warning, "Jobs still run, timed by the leader's monotonic clock.", ClusterStatusCommand),
         (ClockSkew, Warning, "Jobs run at the right time, because the other clocks agree.", ClusterStatusCommand),
         (NoSpaceForCheckpoint, Warning, OtherNodesTakeOverNote, ClusterStatusCommand),
-        (FileCorrupt, Warning, "The node still runs, and other nodes have their own copies.", ClusterStatusCommand),
+        (FileCorrupt, Warning, "Keep the node running. Any other nodes have their own copies.", ClusterStatusCommand),
         (CheckpointFailed, Warning, "The last good checkpoint and the log contain all the data.", ClusterStatusCommand),
         (NodeCertExpiring, Warning, "", ClusterStatusCommand),
         (TokenExpiring, Warning, "Clients with other API tokens are not affected.", "schedctl token list"),

@@ -22,7 +22,7 @@ internal sealed class NodeReportBuilder(
     /// <summary>Null if the node's store is in memory.</summary>
     public StoreCompactor? StoreTrimmer { get; init; }
 
-    public Func<StoreRewrite> GetStoreRewrite { get; set; } = static () => StoreRewrite.Unspecified;
+    public Func<(StoreRewrite State, long Generation)> GetStoreRewrite { get; set; } = static () => default;
 
     private IEnumerable<string> SecretFingerprints =>
         KeyMonitor?.PeerTls?.Keys.SettingsEncryptionKeys.Select(static key => key.Fingerprint) ?? [];
@@ -48,6 +48,14 @@ internal sealed class NodeReportBuilder(
     }
 
     public NodeReport Build()
+    {
+        // Read this after the applied index, so that it reflects a request up to that index.
+        var report = BuildWithoutRewrite();
+        (report.StoreRewrite, report.StoreGeneration) = GetStoreRewrite();
+        return report;
+    }
+
+    private NodeReport BuildWithoutRewrite()
     {
         var (digest, digestIndex, level) = node.Host.Read(
             static engine => (engine.Digest, engine.LastAppliedIndex, engine.FeatureLevel));
@@ -104,7 +112,6 @@ internal sealed class NodeReportBuilder(
             IsDiskLow = status.Disk.IsLowOnSpace,
             IsOutOfSpace = status.Disk.IsOutOfSpace,
             NeedsCheckpoint = StoreTrimmer is { NeedsCheckpoint: true },
-            StoreRewrite = GetStoreRewrite(),
             DiskSilentMs = (long)status.Disk.TimeSinceLastWrite.TotalMilliseconds,
             ArchivedUnixMs = status.Archive.Current.ArchivedUnixMs,
             ArchiveClearedUnixMs = status.Archive.Current.ClearedUnixMs,

@@ -55,12 +55,14 @@ internal sealed partial class StoreRewriteMonitor(
         return new PutSetting(RequestSettingName, value);
     }
 
-    /// <summary>Whose turn it is: a member that copies continues, and the leader goes last.</summary>
-    public static string? ChooseNext(IEnumerable<(string Name, StoreRewrite State, bool IsLeader)> members) => members
-        .Where(static member => member.State is StoreRewrite.Copying or StoreRewrite.Waiting)
-        .OrderBy(static member => member.State == StoreRewrite.Copying ? 0 : member.IsLeader ? 2 : 1)
+    /// <summary>Whose turn it is: a member that copies, or else the oldest store, or else a follower.</summary>
+    public static string? ChooseNext(IEnumerable<NodeReport> members) => members
+        .Where(static member => member.StoreRewrite is StoreRewrite.Copying or StoreRewrite.Waiting)
+        .OrderBy(static member => member.StoreRewrite == StoreRewrite.Copying
+            ? (-1, false)
+            : (member.StoreGeneration, member.IsLeader))
         .ThenBy(static member => member.Name, StringComparer.Ordinal)
-        .FirstOrDefault().Name;
+        .FirstOrDefault()?.Name;
 
     public PeriodicTask CreatePeriodicTask() => new(CheckInterval, RewriteIfDueAsync, logger);
 
@@ -98,9 +100,14 @@ internal sealed partial class StoreRewriteMonitor(
     // Reports are a moment old, so two members may begin together. The one that comes second then gives way.
     private bool IsOwnTurn() => node.Settings.Name == ChooseNext(
     [
-        (node.Settings.Name, _isCopying ? StoreRewrite.Copying : StoreRewrite.Waiting, node.IsLeading),
-        .. peers.PeerLinks.Where(static link => link.IsReachable)
-            .Select(static link => (link.Member.Name, link.LastReport!.StoreRewrite, link.LastReport.IsLeader)),
+        new NodeReport
+        {
+            Name = node.Settings.Name,
+            IsLeader = node.IsLeading,
+            StoreRewrite = _isCopying ? StoreRewrite.Copying : StoreRewrite.Waiting,
+            StoreGeneration = store.Generation.Index,
+        },
+        .. peers.PeerLinks.Where(static link => link.IsReachable).Select(static link => link.LastReport!),
     ]);
 
     private string? FindObstacle()
@@ -113,7 +120,7 @@ internal sealed partial class StoreRewriteMonitor(
                 ? $"The last rewrite of this node's store failed, and is repeated after ten minutes: {reason}"
             : diskBytes > spareBytes
                 ? $"The copy of this node's store needs {diskBytes >> 20:N0} MB, but the disk has "
-                    + $"{Math.Max(0, spareBytes) >> 20:N0} MB beyond its reserve. Enlarge the disk."
+                    + $"{Math.Max(0, spareBytes) >> 20:N0} MB beyond --disk-reserve-mb. Free space, or enlarge the disk."
             : memory.LimitBytes > 0 && memoryBytes > spareMemory
                 ? $"The copy of this node's store needs {memoryBytes >> 20:N0} MB of memory, but only "
                     + $"{Math.Max(0, spareMemory) >> 20:N0} MB are left before MEMORY_LOW. Give the node more memory."

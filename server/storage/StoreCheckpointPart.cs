@@ -19,6 +19,9 @@ internal sealed partial class StoreCheckpointPart(
     // CheckpointScrubber verifies the rest later.
     private const long LogBytesVerifiedOnOpen = 1L << 30;
 
+    // Reading a larger index again at every checkpoint would cost more than the checkpoint. The scrub verifies it.
+    private const long IndexBytesVerifiedOnCheckpoint = 64L << 20;
+
     private const string PartName = "store";
     private const string DirectoryName = "store";
 
@@ -37,6 +40,9 @@ internal sealed partial class StoreCheckpointPart(
 
     /// <summary>Returns the free disk space above the reserve.</summary>
     public Func<long> GetSpareBytes { get; init; } = static () => long.MaxValue;
+
+    /// <summary>Whether a corrupt file has been found, so that checkpoints must verify an index of any size.</summary>
+    public Func<bool> IsCorruptionKnown { get; init; } = static () => false;
 
     /// <summary>Receives the store's lifetime write count when it is opened, and after each checkpoint.</summary>
     public Action<long>? ReportBytesWritten { get; init; }
@@ -125,7 +131,7 @@ internal sealed partial class StoreCheckpointPart(
     public void VerifyFiles(PartManifest manifest, string checkpointDirectory)
     {
         var (generation, checkpoint) = StoreGeneration.Decode(manifest.Metadata.Span);
-        Verify(generation, checkpoint, LogBytesVerifiedOnOpen);
+        Verify(generation, checkpoint, LogBytesVerifiedOnOpen, long.MaxValue);
     }
 
     public void VerifyNewFiles(PartManifest manifest, string checkpointDirectory, PartManifest? previous)
@@ -133,7 +139,9 @@ internal sealed partial class StoreCheckpointPart(
         var (generation, checkpoint) = StoreGeneration.Decode(manifest.Metadata.Span);
         var sharedEnd =
             previous is not null && ListCheckpoints([previous], generation) is [var old] ? old.LogEndAddress : 0;
-        Verify(generation, checkpoint, Math.Min(LogBytesVerifiedOnOpen, checkpoint.CountSegmentBytesFrom(sharedEnd)));
+        Verify(
+            generation, checkpoint, Math.Min(LogBytesVerifiedOnOpen, checkpoint.CountSegmentBytesFrom(sharedEnd)),
+            IsCorruptionKnown() ? long.MaxValue : IndexBytesVerifiedOnCheckpoint);
     }
 
     public void DeleteUnreferencedFiles(IReadOnlyList<PartManifest> kept)
@@ -168,9 +176,10 @@ internal sealed partial class StoreCheckpointPart(
             .Where(saved => saved.Generation == generation).Select(static saved => saved.Checkpoint),
     ];
 
-    private void Verify(StoreGeneration generation, StoreCheckpoint checkpoint, long maxLogBytes)
+    private void Verify(StoreGeneration generation, StoreCheckpoint checkpoint, long maxLogBytes, long maxIndexBytes)
     {
-        var faults = JobStore.VerifyCheckpoint(generation.GetDirectory(_directory), checkpoint, maxLogBytes);
+        var faults =
+            JobStore.VerifyCheckpoint(generation.GetDirectory(_directory), checkpoint, maxLogBytes, maxIndexBytes);
         if (faults.Count > 0)
         {
             _store?.DiscardIndexIfCorrupt();

@@ -35,14 +35,16 @@ internal static class CheckpointFiles
     /// <param name="maxLogBytes">
     /// How many log bytes to verify by hash, newest segments first. If negative, only file lengths are checked.
     /// </param>
-    public static IReadOnlyList<string> VerifyFiles(string directory, StoreCheckpoint checkpoint, long maxLogBytes)
+    /// <param name="maxOtherFileBytes">The size up to which other files are verified by hash.</param>
+    public static IReadOnlyList<string> VerifyFiles(
+        string directory, StoreCheckpoint checkpoint, long maxLogBytes, long maxOtherFileBytes)
     {
         var verifyHashes = maxLogBytes >= 0;
         var faults = new List<string>();
         foreach (var file in checkpoint.Files.OrderByDescending(file => StoreDirectory.ParseSegmentNumber(file.Path)))
         {
             var isLog = StoreDirectory.IsLogSegment(file.Path);
-            var verifyHash = verifyHashes && (!isLog || file.Length <= maxLogBytes);
+            var verifyHash = verifyHashes && file.Length <= (isLog ? maxLogBytes : maxOtherFileBytes);
             maxLogBytes -= isLog ? file.Length : 0;
             if (VerifyFile(directory, file, verifyHash) is { } fault)
             {

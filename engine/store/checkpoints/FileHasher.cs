@@ -13,6 +13,9 @@ namespace Sched.Store;
 /// <param name="opened">The files of the checkpoint from which the store was opened.</param>
 internal sealed class FileHasher(string directory, IEnumerable<HashedFile> opened)
 {
+    // A large index does not stay in the page cache, and deliveries need the disk too.
+    private const long LargeFileBytesPerSecond = 80L << 20;
+
     // Guards both collections. They hold only hashes of intact data, so a mismatch is found again each time.
     private readonly Lock _lock = new();
     private readonly Dictionary<string, HashedFile> _hashedByName =
@@ -107,13 +110,22 @@ internal sealed class FileHasher(string directory, IEnumerable<HashedFile> opene
         try
         {
             HashedFile.ReadBlocks(path, 0, hashedBytes, hash.Append);
-            var isStartIntact = hashed is null || hash.GetCurrentHashAsUInt64() == hashed.Hash;
-            HashedFile.ReadBlocks(path, hashedBytes, length, hash.Append);
+            var isIntact = hashed is null || hash.GetCurrentHashAsUInt64() == hashed.Hash;
 
-            // Compare the writes last, so that the new hash includes no change that this comparison misses.
-            return isStartIntact && writes.Where(write => write.Start < length).All(IsOnDisk)
-                ? hash.GetCurrentHashAsUInt64()
-                : HashedFile.KnownCorruptHash;
+            // Compare a write after hashing its bytes, so that the new hash includes no change that this comparison
+            // misses. Do it soon, while they are still in the page cache.
+            var (position, throttle) = (hashedBytes, new IoThrottle(LargeFileBytesPerSecond));
+            foreach (var write in writes.Where(write => write.Start < length).OrderBy(static write => write.End))
+            {
+                var end = Math.Max(position, Math.Min(write.End, length));
+                HashedFile.ReadBlocks(path, position, end, hash.Append);
+                throttle.AddBytes(length > StoreFormat.SegmentBytes ? end - position : 0);
+                (position, isIntact) = (end, isIntact && IsOnDisk(write));
+                Thread.Sleep(throttle.RequiredDelay);
+            }
+
+            HashedFile.ReadBlocks(path, position, length, hash.Append);
+            return isIntact ? hash.GetCurrentHashAsUInt64() : HashedFile.KnownCorruptHash;
         }
         catch (IOException)
         {

@@ -20,6 +20,9 @@ internal sealed class StoreCheckpointer(
     private const long MinLogBytesPerIndexSave = 256L << 20;
     private const long SmallIndexBuckets = (16L << 20) / JobStoreOptions.BucketBytes;
 
+    // All nodes write the same records, and must not all occupy their disks with a large index at the same time.
+    private readonly double _logBytesPerIndexByte = 1.5 + Random.Shared.NextDouble();
+
     private volatile RunningCheckpoint? _runningCheckpoint;
     private volatile StoreCheckpoint? _lastCheckpoint = openedCheckpoint;
 
@@ -36,15 +39,16 @@ internal sealed class StoreCheckpointer(
     public long NeededIndexBuckets => JobStoreOptions.ComputeIndexBuckets(_lastCheckpoint?.MaxLiveIndexEntries ?? 0);
 
     /// <summary>
-    /// Whether the log has grown by twice the size of the hash index since that was written. The cost of writing it is
-    /// then independent of the number of jobs. An index that does not fit is not written: it only speeds up opening.
+    /// Whether the log has grown by about twice the size of the hash index since that was written. The cost of writing
+    /// it is then independent of the number of jobs. An index that does not fit is not written: it only speeds up
+    /// opening.
     /// </summary>
     /// <param name="availableBytes">The disk space that the index may use.</param>
     public bool ShouldSaveIndex(long availableBytes)
     {
         var indexBytes = (faster.IndexSize + faster.OverflowBucketCount) * JobStoreOptions.BucketBytes;
-        return indexBytes <= availableBytes
-            && faster.Log.TailAddress - _indexSaveAddress >= Math.Max(MinLogBytesPerIndexSave, 2 * indexBytes);
+        return indexBytes <= availableBytes && faster.Log.TailAddress - _indexSaveAddress
+            >= Math.Max(MinLogBytesPerIndexSave, _logBytesPerIndexByte * indexBytes);
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Raft;
+using Sched.Store.Disk;
 using Sched.Wire.Format;
 
 namespace Sched.Server.Storage;
@@ -37,8 +38,8 @@ internal static class Restorer
         {
             var manifest = RestoreState(source, directory);
             directory.RecordPreviousCluster(Guid.Parse(source.Head.ClusterId));
-            ClusterSeeder.SeedFromCheckpoint(directory.Path, manifest, part => EngineCheckpointPart.ModifyOffline(
-                directory.Path, part, engine =>
+            manifest = ClusterSeeder.SeedFromCheckpoint(directory.Path, manifest, part =>
+                EngineCheckpointPart.ModifyOffline(directory.Path, part, engine =>
                 {
                     summary = Describe(engine, source.Head.Cluster, directory.Path);
                     engine.RestoreAsNewCluster(
@@ -46,6 +47,7 @@ internal static class Restorer
                     tokens = engine.RequiresApiTokens ? engine.Cluster.ApiTokens : [];
                     inspect(engine);
                 }));
+            SnapshotFiles.DeleteSegmentsExcept(directory.Path, ManifestFiles.Read(manifest));
 
             // A backup that is opened for inspection runs no jobs, so it may run beside its cluster.
             directory.RecordPreviousClusterMembers(isInspection ? [] : source.Members);

@@ -155,10 +155,10 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     public void DeleteUnreferencedFiles(IReadOnlyList<PartManifest> kept)
     {
         (_latestSegments, _newSegments) = (_newSegments ?? _latestSegments, null);
-        Files.DeleteSegmentsExcept(kept.SelectMany(static manifest => manifest.Files));
+        SnapshotFiles.DeleteSegmentsExcept(directory.Path, kept.SelectMany(static manifest => manifest.Files));
     }
 
-    public void DeleteExternalFiles() => Files.DeleteSegmentsExcept([]);
+    public void DeleteExternalFiles() => SnapshotFiles.DeleteSegmentsExcept(directory.Path, []);
 
     // Frees the loaded engine state after a checkpoint's store fails to open. Otherwise there may not be enough memory
     // to load another checkpoint.

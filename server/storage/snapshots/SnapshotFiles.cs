@@ -83,7 +83,7 @@ internal sealed class SnapshotFiles(string dataDirectory, EngineHost host)
     }
 
     /// <summary>Deletes all segments that are not among these files.</summary>
-    public void DeleteSegmentsExcept(IEnumerable<HashedFile> files)
+    public static void DeleteSegmentsExcept(string dataDirectory, IEnumerable<HashedFile> files)
     {
         var directory = Path.Combine(dataDirectory, SegmentIndex.DirectoryName);
         var kept = files.Select(static file => Path.GetFileName(file.Path)).ToHashSet();

@@ -79,6 +79,34 @@ public sealed class NewCheckpointTests : IDisposable
         MessageAssert.Has(Assert.Single(found), FirstSegment);
     }
 
+    [Fact]
+    public async Task Corruption_in_a_large_index_is_left_to_the_scrub_and_then_heals()
+    {
+        using var directory = new TestDirectory();
+        var isKnown = false;
+        var options = new JobStoreOptions { ExpectedJobs = 2 * JobStoreOptions.DefaultExpectedJobs };
+        using var part = new StoreCheckpointPart(directory.Path, options, _host, static _ => { })
+        {
+            IsCorruptionKnown = () => isKnown,
+        };
+        part.LoadState(null, null);
+        await part.Store.CheckpointAsync(1, withIndex: true);
+        var manifest = await WriteAsync();
+        FileDamage.Flip(Path.Combine(directory.Path, part.GetFiles(manifest).MaxBy(static it => it.Length)!.Path), 100);
+
+        part.VerifyNewFiles(manifest, directory.Path, null);
+        isKnown = true;
+        Assert.Throws<IOException>(() => part.VerifyNewFiles(manifest, directory.Path, null));
+
+        part.VerifyNewFiles(await WriteAsync(), directory.Path, null);
+
+        Task<PartManifest> WriteAsync()
+        {
+            part.CaptureState(1);
+            return part.WriteStateAsync(directory.Path, TestContext.Current.CancellationToken);
+        }
+    }
+
     public void Dispose()
     {
         _part.Dispose();

@@ -16,5 +16,12 @@ public sealed class StoreRewriteTurnTests
     [InlineData(Waiting, Finishing, Unspecified, "n1")]
     public void A_copy_continues_and_the_leader_goes_last(
         V1.StoreRewrite n1, V1.StoreRewrite n2, V1.StoreRewrite n3, string next) =>
-        Assert.Equal(next, StoreRewriteMonitor.ChooseNext([("n3", n3, false), ("n2", n2, false), ("n1", n1, true)]));
+        Assert.Equal(next, StoreRewriteMonitor.ChooseNext([Report("n3", n3), Report("n2", n2), Report("n1", n1)]));
+
+    [Fact]
+    public void The_oldest_store_goes_first_so_that_no_member_starves() => Assert.Equal(
+        "n1", StoreRewriteMonitor.ChooseNext([Report("n2", Waiting, generation: 7), Report("n1", Waiting)]));
+
+    private static V1.NodeReport Report(string name, V1.StoreRewrite state, long generation = 0) =>
+        new() { Name = name, IsLeader = name == "n1", StoreRewrite = state, StoreGeneration = generation };
 }
