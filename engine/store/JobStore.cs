@@ -204,7 +204,7 @@ public sealed partial class JobStore : IJobStore, IDisposable
     /// <param name="target">The store, which nothing else may use until the copy is complete.</param>
     /// <param name="liveness">Determines which records are still live.</param>
     public StoreCopier OpenCopier(JobStore target, IRecordLiveness liveness) =>
-        new(_faster, OpenReader(), liveness, _faultLatch, _fileHasher, target);
+        new(_faster, this, liveness, _faultLatch, _fileHasher, target);
 
     /// <summary>Returns settings for a copy of this store, whose index is then at least as large.</summary>
     public JobStoreOptions SizeForCopy(JobStoreOptions options) =>

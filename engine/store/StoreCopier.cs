@@ -30,10 +30,11 @@ public sealed class StoreCopier : IDisposable
     private string? _unverifiedSegment;
 
     internal StoreCopier(
-        Faster source, JobReader reader, IRecordLiveness liveness, FaultLatch faultLatch, FileHasher fileHasher,
+        Faster source, JobStore store, IRecordLiveness liveness, FaultLatch faultLatch, FileHasher fileHasher,
         JobStore target)
     {
-        (_source, _reader, _liveness, _faultLatch, _fileHasher) = (source, reader, liveness, faultLatch, fileHasher);
+        (_source, _liveness, _faultLatch, _fileHasher) = (source, liveness, faultLatch, fileHasher);
+        _reader = store.OpenReader();
         (_target, Address, _firstEndAddress) = (target, source.Log.BeginAddress, source.Log.TailAddress);
     }
 

@@ -107,7 +107,8 @@ internal sealed partial class StoreCheckpointPart(
         if (_isClosed)
         {
             _closing.Dispose();
-            (_isClosed, _closing) = (false, new CancellationTokenSource());
+            _closing = new CancellationTokenSource();
+            _isClosed = false;
             StoreReopened?.Invoke();
         }
     }

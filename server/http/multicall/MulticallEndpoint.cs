@@ -6,7 +6,6 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Sched.Server.Membership;
 using Sched.V1;
-using Sched.Wire.Api;
 
 namespace Sched.Server.Http;
 

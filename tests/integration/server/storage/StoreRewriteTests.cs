@@ -64,7 +64,8 @@ public sealed class StoreRewriteTests : IDisposable
         using var client = _cluster.NewClient();
         await client.SubmitAsync(Job("gone", "secret of 17") with { Key = "customer-17" }, Stop);
         await client.SubmitAsync(Job("kept", "secret of 18") with { Key = "customer-18" }, Stop);
-        await client.BulkOperations.WaitAsync((await client.BulkOperations.EraseAsync("customer-17")).Id);
+        var erasure = await client.BulkOperations.EraseAsync("customer-17", cancellationToken: Stop);
+        await client.BulkOperations.WaitAsync(erasure.Id, cancellationToken: Stop);
         node.Signal(UnixSignal.User2);
         await SubmitUntilAsync(client, async () => IsInStore(node, "secret of 17")
             && (await client.ReadClusterAsync(Stop)).Clock.ToDateTimeOffset() > DateTimeOffset.UtcNow.AddMinutes(90));
