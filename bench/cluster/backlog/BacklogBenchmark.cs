@@ -217,8 +217,11 @@ internal sealed class BacklogBenchmark(HarnessRun harness)
     private void Print(Phase phase, SustainedLoad load)
     {
         var (submitsUs, startsUs) = (load.SubmitsUs(phase.Jobs), load.StartsUs(phase.Jobs));
+
+        // The few jobs of an incomplete last window would show the next phase's fault.
         var windows = Enumerable.Range(phase.Jobs.Start.Value, phase.Jobs.End.Value - phase.Jobs.Start.Value)
-            .Chunk(_rate * WindowSeconds).Select(static jobs => jobs[0]..(jobs[^1] + 1));
+            .Chunk(_rate * WindowSeconds).Where(jobs => jobs.Length > _rate)
+            .Select(static jobs => jobs[0]..(jobs[^1] + 1));
         harness.Print("backlog-phase", new
         {
             phase = phase.Name,
