@@ -38,7 +38,7 @@ public sealed class StoreCopier : IDisposable
         (_target, Address, _firstEndAddress) = (target, source.Log.BeginAddress, source.Log.TailAddress);
     }
 
-    /// <summary>Whether every block with an obsolete job is split, even if its live jobs then take more space.</summary>
+    /// <summary>Whether every block with an obsolete job is split, even if that takes more space.</summary>
     public bool SplitsBlocks { get; set; }
 
     /// <summary>The source's address up to which the copy is complete.</summary>

@@ -120,7 +120,7 @@ internal sealed partial class StoreRewriteMonitor(
                 ? $"The last rewrite of this node's store failed, and is repeated after ten minutes: {reason}"
             : diskBytes > spareBytes
                 ? $"The copy of this node's store needs {diskBytes >> 20:N0} MB, but the disk has "
-                    + $"{Math.Max(0, spareBytes) >> 20:N0} MB beyond --disk-reserve-mb. Free space, or enlarge the disk."
+                    + $"{Math.Max(0, spareBytes) >> 20:N0} MB beyond --disk-reserve-mb. Free or add disk space."
             : memory.LimitBytes > 0 && memoryBytes > spareMemory
                 ? $"The copy of this node's store needs {memoryBytes >> 20:N0} MB of memory, but only "
                     + $"{Math.Max(0, spareMemory) >> 20:N0} MB are left before MEMORY_LOW. Give the node more memory."

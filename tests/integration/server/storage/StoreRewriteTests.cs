@@ -27,6 +27,7 @@ public sealed class StoreRewriteTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
+    [Trait("Category", "Scheduled")]
     public async Task With_a_low_limit_each_node_rewrites_several_times_under_load_and_keeps_every_job()
     {
         _cluster = new ScheddCluster(3);
