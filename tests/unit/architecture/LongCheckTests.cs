@@ -20,7 +20,7 @@ public sealed class LongCheckTests : IDisposable
             chmod +x $stub
         done
         commit() { git add --all && git -c user.name=a -c user.email=a@example.org commit --quiet --message=a; }
-        echo a | tee code README.md >/dev/null
+        echo a | tee code tests/upgrade-baseline >/dev/null
         git init --quiet
         commit
         set +e
@@ -38,9 +38,8 @@ public sealed class LongCheckTests : IDisposable
     [InlineData(".ci/long run; STEP=false .ci/long run", "failed")]
     [InlineData("STEP=false .ci/long run; .ci/long run", "passed")]
     [InlineData(".ci/long run; STEP='kill -9 $LONG' sh -c 'LONG=$$ exec .ci/long run'", "unfinished")]
-    [InlineData(".ci/long run; echo b >code", "outdated")]
-    [InlineData(".ci/long run; echo b >code; commit", "outdated")]
-    [InlineData(".ci/long run; echo b >README.md; commit", "passed")]
+    [InlineData(".ci/long run; echo b >code; commit", "passed")]
+    [InlineData(".ci/long run; echo b >tests/upgrade-baseline; commit", "not run")]
     [InlineData(".ci/long run; commit; git clone --quiet . .git/clone; cd .git/clone", "passed")]
     [InlineData("echo b >code; .ci/long run; git checkout code", "not run")]
     [InlineData("echo b >untracked; .ci/long run; rm untracked", "not run")]
@@ -48,7 +47,7 @@ public sealed class LongCheckTests : IDisposable
     [InlineData("STEP='echo b >code; git checkout code' .ci/long run", "invalid")]
     [InlineData("CI_RESULTS=artifacts .ci/long run", "not run")]
     [InlineData("export CI_RESULTS=artifacts; .ci/long run", "passed")]
-    public async Task A_part_counts_only_if_its_latest_run_passed_on_the_current_source(string history, string result)
+    public async Task A_part_counts_only_if_its_latest_run_since_the_release_passed(string history, string result)
     {
         var report = await RunAsync(history, Report);
 
@@ -57,12 +56,13 @@ public sealed class LongCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task A_second_run_repeats_only_the_failed_part_and_the_report_then_names_the_commit()
+    public async Task A_second_run_repeats_only_the_failed_part_and_the_report_names_both_commits()
     {
         const string History = """
             STEP='test "$1" != soak' .ci/long && exit 9
             git rev-parse HEAD >.git/checked
-            echo b >README.md; commit
+            echo b >code; commit
+            git rev-parse HEAD >>.git/checked
             STEP='echo "$1" >>.git/steps' .ci/long || exit 9
             """;
 
@@ -70,7 +70,9 @@ public sealed class LongCheckTests : IDisposable
 
         Assert.Equal(0, report.ExitCode);
         Assert.Equal(["build", "", "publish", "soak"], ReadLines(".git/steps"));
-        Assert.Contains(ReadLines(".git/checked")[0], report.Out, StringComparison.Ordinal);
+        Assert.Equal(
+            ReadLines(".git/checked").Select(static commit => commit[..9]),
+            RowsOf(report).Where(static row => row[0] is "run" or "soak").Select(static row => row[2]));
     }
 
     [Fact]
