@@ -1,6 +1,6 @@
 services:
   sched:
-    image: localhost/sched:1.0.0-rc.2
+    image: localhost/sched:1.0.0-rc.3
     command: [--dev, --data-dir, /data]
     # A development node has no authentication, so publish its ports on loopback only.
     ports: ["127.0.0.1:7070:7070", "127.0.0.1:7073:7073"]

@@ -1,7 +1,7 @@
 # Adds an outbox relay to compose.yaml: docker compose -f compose.yaml -f outbox.yaml up. See docs/develop/outbox.md.
 services:
   outbox-install:
-    image: localhost/sched:1.0.0-rc.2
+    image: localhost/sched:1.0.0-rc.3
     entrypoint: [schedctl, outbox, install]
     environment:
       SCHED_OUTBOX_DATABASE: ${DATABASE_URL:?Set it to the URL of the application's PostgreSQL database}
@@ -9,7 +9,7 @@ services:
     restart: on-failure:10
 
   outbox-relay:
-    image: localhost/sched:1.0.0-rc.2
+    image: localhost/sched:1.0.0-rc.3
     entrypoint: [schedctl, outbox, relay]
     environment:
       SCHED_ENDPOINTS: http://sched:7070

@@ -156,7 +156,7 @@ spec:
               app.kubernetes.io/component: node
       containers:
         - name: schedd
-          image: localhost/sched:1.0.0-rc.2
+          image: localhost/sched:1.0.0-rc.3
           command: [/usr/bin/schedd, --config, /etc/sched/schedd.json]
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
