@@ -6,25 +6,25 @@ using Sched.V1;
 namespace Sched.JepsenStyle.Soak;
 
 /// <summary>
-/// The unit of the load, with every kind of job, and either a batch or a parent with children. No ordered key, batch,
-/// family or dependency spans two groups, so each group can be checked alone. Its name has the planned time of its
-/// submission, and starts the IDs of its jobs.
+/// The unit of the load, with every kind of job. No ordered key, batch, family or dependency spans two groups, so each
+/// group can be checked alone. Its name has the planned time of its submission, and starts the IDs of its jobs.
 /// </summary>
 /// <param name="maxDelay">The longest delay of a job.</param>
 internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
 {
-    /// <summary>The number of jobs, including the batch's two follow-ups or the parent's children.</summary>
+    /// <summary>The number of jobs, including the batch's two follow-ups and the parent's children.</summary>
     public const int Size = 50;
 
-    private const int ImmediateJobs = 24;
+    private const int ImmediateJobs = 17;
     private const int DelayedJobs = 5;
     private const int JobsPerKind = 4;
     private const int Children = 5;
     private const string ImmediateMark = "-immediate";
 
-    // A batch and its jobs stay for a day whatever their retention, so they accumulate throughout a run. At this share
-    // and 1,000 jobs/s, they add less than 1 MB a minute.
-    private const int GroupsPerBatch = 10;
+    // The size of an approval's payload, signal, step value and result. Every hundredth is close to the limit.
+    private const int UsualPadding = 5_000;
+    private const int LargePadding = 250_000;
+    private const int GroupsPerLargeApproval = 100;
 
     // These keys have neither an order nor a limit, so groups can share them.
     private const int Tenants = 10_000;
@@ -49,8 +49,9 @@ internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
 
     public string Name { get; } = $"g{number}.{plannedUs}";
 
-    /// <summary>Whether the group has a batch instead of a parent.</summary>
-    public bool HasBatch => number % GroupsPerBatch == 1;
+    private string ApprovalId => $"{Name}-approval";
+
+    private int Padding => number % GroupsPerLargeApproval == 1 ? LargePadding : UsualPadding;
 
     /// <summary>Returns the group of a job ID, or null if the cluster chose the ID, which is then a UUID.</summary>
     public static string? NameOf(string id) => id.StartsWith('g') ? id[..id.AsSpan().IndexOfAny('-', '/')] : null;
@@ -64,7 +65,7 @@ internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
     public static JobSpec NewBasic(string queue = Queues.Plain) =>
         new() { Type = Script.Type, Queue = queue, ContentType = "application/json", Payload = Succeeding };
 
-    /// <summary>The jobs outside the batch and the family.</summary>
+    /// <summary>The jobs outside the batch.</summary>
     public JobSpec[] NewJobs() =>
     [
         .. Enumerable.Range(0, ImmediateJobs).Select(i => new JobSpec(NewBasic())
@@ -91,9 +92,17 @@ internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
         new JobSpec(NewBasic()) { Id = $"{Name}-a" },
         new JobSpec(NewBasic()) { Id = $"{Name}-b", After = new() { Jobs = { $"{Name}-a" } } },
         new JobSpec(NewBasic()) { Id = $"{Name}-c", After = new() { Jobs = { $"{Name}-a", $"{Name}-b" } } },
+        new JobSpec(NewBasic()) { Id = $"{Name}-parent", Payload = Family },
+        new JobSpec(NewBasic()) { Id = ApprovalId, Payload = NewApproval().ToPayload() },
     ];
 
-    public JobSpec NewParent() => new(NewBasic()) { Id = $"{Name}-parent", Payload = Family };
+    /// <summary>The signal for which one of the jobs waits.</summary>
+    public SignalJobRequest NewSignal() => new()
+    {
+        Id = ApprovalId,
+        Name = Stage.NameOf(0),
+        Value = ByteString.CopyFromUtf8($"\"{PaddedNumber.Format(number, Padding)}\""),
+    };
 
     public OpenBatchRequest NewBatch() => new()
     {
@@ -106,4 +115,17 @@ internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
         [.. Enumerable.Range(0, JobsPerKind).Select(i => new JobSpec(NewBasic()) { Id = $"member{i}", Batch = Name })];
 
     private static Behavior BehaviorOf(HandlerOutcome outcome) => new($"{outcome}", Ms: 0);
+
+    // Waits for a signal for as long as the group may take, sleeps, and runs a step.
+    private Script NewApproval() => new([BehaviorOf(HandlerOutcome.Success)])
+    {
+        Stages =
+        [
+            new Stage((int)SoakClient.FinishTimeout.TotalMilliseconds) { AwaitsSignal = true },
+            new Stage((int)maxDelay.TotalMilliseconds / 2) { Sleeps = true },
+            new Stage(Ms: 0) { ValuePadding = Padding },
+        ],
+        Padding = new string('x', Padding),
+        ResultPadding = Padding,
+    };
 }

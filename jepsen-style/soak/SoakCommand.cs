@@ -108,6 +108,7 @@ internal static class SoakCommand
             SoakClient.Name, cluster.ClientOptions(cluster.Tokens.Admin) with { Namespace = WorkloadRunner.Namespace });
         var (client, tasks) = (new SoakClient(sdk, writer), new PendingTasks());
         var (load, schedules) = (new SoakLoad(client, tasks), new SoakSchedules(client));
+        var erasures = new SoakErasures(harness, client, admin);
         var latenciesUs = new ConcurrentQueue<long>();
         using var drivers = new DriverSet(
             harness, worker => new WorkerLog(worker, client, writer, tasks, latenciesUs).Record,
@@ -125,6 +126,7 @@ internal static class SoakCommand
                 stop => load.RunAsync(plan, stop),
                 stop => new NodeKiller(harness, cluster, admin, samples).RunAsync(plan, stop),
                 stop => new Sampler(harness, cluster.Nodes, client, latenciesUs, samples).RunAsync(plan, stop),
+                stop => erasures.RunAsync(plan, stop),
                 stop => WatchProcessesAsync(backup, drivers, plan, stop),
             ],
             cancellation);
@@ -133,7 +135,8 @@ internal static class SoakCommand
         string[] unrest = await load.DrainAsync(cancellation) ? [] : ["liveness: jobs are still waiting or running."];
         await schedules.ReadAsync(cancellation);
         await drivers.KillAsync();
-        var findings = await cluster.CheckAsync(cancellation);
+        string[] findings =
+            [.. await cluster.CheckAsync(cancellation), .. await erasures.CheckAsync(plan, cancellation)];
         var restore = new RestoreCheck(harness, cluster, backup, client);
         return [.. unrest, .. findings, .. await restore.RunAsync(plan, load, cancellation)];
     }

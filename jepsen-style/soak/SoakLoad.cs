@@ -118,13 +118,6 @@ internal sealed class SoakLoad(SoakClient client, PendingTasks tasks)
         return members;
     }
 
-    private static async Task<JobSpec[]> SubmitParentAsync(Application app, JobGroup jobGroup)
-    {
-        JobSpec[] parent = [jobGroup.NewParent()];
-        await SubmitAsync(app, parent);
-        return parent;
-    }
-
     // Repeats the whole call, because a job that has no definite result can be a rejected job's dependency.
     private static async Task SubmitAsync(Application app, JobSpec[] jobs)
     {
@@ -153,19 +146,16 @@ internal sealed class SoakLoad(SoakClient client, PendingTasks tasks)
         {
             var jobs = jobGroup.NewJobs();
             await SubmitAsync(app, jobs);
-            var others = await (jobGroup.HasBatch ? SubmitBatchAsync(app, jobGroup) : SubmitParentAsync(app, jobGroup));
+            var members = await SubmitBatchAsync(app, jobGroup);
+            await app.RequireAsync<SignalJobResponse>(jobGroup.NewSignal());
             await app.WaitAsync(maxDelay);
-            string[] ids = [.. jobs.Concat(others).Select(Observations.IdOf)];
+            string[] ids = [.. jobs.Concat(members).Select(Observations.IdOf)];
             foreach (var id in ids)
             {
                 await client.ReadFinishedAsync(app, id);
             }
 
-            if (jobGroup.HasBatch)
-            {
-                await app.RequireAsync<Batch>(new GetBatchRequest { Name = jobGroup.Name });
-            }
-
+            await app.RequireAsync<Batch>(new GetBatchRequest { Name = jobGroup.Name });
             _retained.Enqueue((plannedUs, ids[number % ids.Length]));
         });
     }

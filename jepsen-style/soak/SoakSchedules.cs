@@ -3,7 +3,7 @@ using Sched.V1;
 
 namespace Sched.JepsenStyle.Soak;
 
-/// <summary>The schedules of the soak. Each is a group of its own.</summary>
+/// <summary>The schedules of the soak, one per customer. Each is a group of its own.</summary>
 internal sealed class SoakSchedules(SoakClient client)
 {
     private const int Count = 1_000;
@@ -37,7 +37,8 @@ internal sealed class SoakSchedules(SoakClient client)
     // The version keeps a delayed copy of the first put from replacing the second.
     private static async Task PutAsync(Application app, int index, ScheduleTimes times, long version)
     {
-        var spec = new ScheduleSpec { Name = NameOf(index), Times = times, Job = JobGroup.NewBasic() };
+        var job = new JobSpec(JobGroup.NewBasic()) { Key = $"tenant-{index}" };
+        var spec = new ScheduleSpec { Name = NameOf(index), Times = times, Job = job };
         var response = await app.RequireAsync<ChangeSchedulesResponse>(
             new PutSchedulesRequest { Schedules = { new PutSchedule { Schedule = spec, Version = version } } });
         if (response.Results[0].Error is { } error)

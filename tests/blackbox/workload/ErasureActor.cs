@@ -13,19 +13,24 @@ internal sealed class ErasureActor(Application app, JobGenerator generator)
     {
         for (; app.IsBusy; await app.PauseAsync(3_000, 10_000))
         {
-            var ns = app.NewName(DeletionActor.Prefix);
-            await app.RequireAsync<PutNamespaceResponse>(new PutNamespaceRequest { Name = ns });
-            JobSpec[] jobs = [.. Enumerable.Range(0, 6).Select(i => NewJob(Keys[i % 2]))];
-            await app.RetryAsync(new SubmitJobsRequest { Namespace = ns, Jobs = { jobs } });
-            foreach (var key in Keys.Concat(Keys))
-            {
-                await app.RetryAsync(new PutSchedulesRequest { Namespace = ns, Schedules = { NewSchedule(key) } });
-            }
-
-            await ReadAsync(ns, jobs);
-            await EraseAsync(ns);
-            await ReadAsync(ns, jobs);
+            await RunOnceAsync(app.NewName(DeletionActor.Prefix));
         }
+    }
+
+    /// <param name="ns">A new namespace, whose name starts with <see cref="DeletionActor.Prefix"/>.</param>
+    public async Task RunOnceAsync(string ns)
+    {
+        await app.RequireAsync<PutNamespaceResponse>(new PutNamespaceRequest { Name = ns });
+        JobSpec[] jobs = [.. Enumerable.Range(0, 6).Select(i => NewJob(Keys[i % 2]))];
+        await app.RetryAsync(new SubmitJobsRequest { Namespace = ns, Jobs = { jobs } });
+        foreach (var key in Keys.Concat(Keys))
+        {
+            await app.RetryAsync(new PutSchedulesRequest { Namespace = ns, Schedules = { NewSchedule(key) } });
+        }
+
+        await ReadAsync(ns, jobs);
+        await EraseAsync(ns);
+        await ReadAsync(ns, jobs);
     }
 
     // Nothing becomes due, because the namespace has no workers.
