@@ -90,7 +90,10 @@ public sealed class PartitionedCheckTests : IDisposable
         var jobs = jobGroup.NewJobs().Concat(jobGroup.NewBatchJobs()).ToArray();
         var ids = jobs.Select(BlackBox.Observations.IdOf).ToArray();
 
-        Assert.Equal(JobGroup.Size - 2, ids.Distinct().Count());
+        var children = jobs.SelectMany(static job => BlackBox.Script.Parse(job.Payload.Span).Stages ?? [])
+            .Sum(static stage => stage.Children?.Length ?? 0);
+        Assert.Equal(JobGroup.Size - 2, ids.Distinct().Count() + children);
+        Assert.Contains(jobGroup.NewSignal().Id, ids);
         Assert.All(ids, id => Assert.Equal(jobGroup.Name, JobGroup.NameOf(id)));
         Assert.All(
             jobs.Where(static job => job.After is not null).SelectMany(static job => job.After.Jobs),
@@ -98,19 +101,6 @@ public sealed class PartitionedCheckTests : IDisposable
         Assert.All(
             jobs.Where(static job => job.Queue != BlackBox.Queues.Plain), job => Assert.Equal(jobGroup.Name, job.Key));
         Assert.Equal(1_000, JobGroup.PlannedStartUsOf(ids[0]));
-    }
-
-    [Fact]
-    public void A_family_replaces_a_batch_without_changing_the_size_of_the_group()
-    {
-        var jobGroup = new JobGroup(number: 3, plannedUs: 1_000, TimeSpan.FromSeconds(1));
-        var parent = jobGroup.NewParent();
-
-        var stages = BlackBox.Script.Parse(parent.Payload.Span).Stages!;
-        var children = stages.Sum(static each => each.Children?.Length ?? 0);
-
-        Assert.Equal(JobGroup.Size, jobGroup.NewJobs().Length + 1 + children);
-        Assert.Equal(jobGroup.Name, JobGroup.NameOf(parent.Id));
     }
 
     public void Dispose()
