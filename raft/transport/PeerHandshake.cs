@@ -41,6 +41,12 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer authorizer, Tim
         var (frames, certificate) = await NegotiateTlsAsync(
             stream, ssl => ssl.AuthenticateAsServerAsync(tls!.CreateServerOptions(), token)).ConfigureAwait(false);
         var hello = await frames.ReceiveAsync(token).ConfigureAwait(false);
+        if (hello.IsEmpty)
+        {
+            // A healthy node that stops or gives up does this, so it is no rejection.
+            throw new EndOfStreamException("It closed the connection before its greeting.");
+        }
+
         try
         {
             var peer = ParseAndValidateHello(hello, certificate);

@@ -19,6 +19,16 @@ public sealed class GreetingTests
     public void A_greeting_round_trips() => Assert.Equal(Good, PeerHello.Parse(Good.ToBytes()));
 
     [Fact]
+    public async Task A_connection_that_closes_before_its_greeting_is_not_a_rejection()
+    {
+        using var closed = new MemoryStream();
+        var handshake = new PeerHandshake(tls: null, authorizer: null!, TimeSpan.FromSeconds(1));
+
+        await Assert.ThrowsAsync<EndOfStreamException>(
+            () => handshake.RunAsServerAsync(closed, TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
     public void The_greeting_of_an_rc1_cluster_has_a_format_that_older_releases_reject()
     {
         var greeting = Good with { IsLevel2Rc1 = true };
