@@ -469,10 +469,11 @@ internal sealed class DataDirectory : IDisposable
                 throw new UnsupportedFormatException($"'{path}' {why} Nothing was changed.");
             }
 
+            var hasFileHash = JsonFileHash.IsPresent(json);
             if (format is not null && JsonSerializer.Deserialize<NodeMarker>(json, MarkerJsonOptions) is { } marker
-                && (marker.Checksum is null || marker.Checksum == marker.ComputeChecksum()))
+                && (hasFileHash || marker.Checksum == marker.ComputeChecksum()))
             {
-                return marker with { HasFileHash = JsonFileHash.IsPresent(json) };
+                return marker with { HasFileHash = hasFileHash };
             }
         }
         catch (JsonException)

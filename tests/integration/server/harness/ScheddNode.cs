@@ -1,11 +1,15 @@
+extern alias server;
+
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Sched.Tests.Nodes;
 using Sched.V1;
+using server::Sched.Server.Storage;
 
 namespace Sched.Tests.Integration.Server;
 
@@ -143,8 +147,25 @@ internal sealed class ScheddNode : NodeProcess
     }
 
     /// <summary>Reads the cluster id from the data directory, so the node does not have to be running.</summary>
-    public string ReadClusterId() =>
-        (string)JsonNode.Parse(File.ReadAllText(Path.Combine(Directory, "node.json")))!["ClusterId"]!;
+    public string ReadClusterId() => (string)ReadMarker()["ClusterId"]!;
+
+    /// <summary>Reads <c>node.json</c>, without its hash.</summary>
+    public JsonObject ReadMarker()
+    {
+        var marker = JsonNode.Parse(File.ReadAllText(MarkerPath))!.AsObject();
+        marker.Remove("FileHash");
+        return marker;
+    }
+
+    /// <summary>Writes <c>node.json</c>.</summary>
+    public void WriteMarker(JsonObject marker, bool withHash = true)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(marker);
+        System.IO.Directory.CreateDirectory(Directory);
+        File.WriteAllBytes(MarkerPath, withHash ? JsonFileHash.Append(json) : json);
+    }
+
+    private string MarkerPath => Path.Combine(Directory, DataDirectory.MarkerFileName);
 
     public override void Dispose()
     {

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Text.Json.Nodes;
 using Grpc.Core;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Nodes;
@@ -37,7 +36,7 @@ public sealed class FormationTests
             async () => !(ids = await Task.WhenAll(cluster.Nodes.Select(IdOfAsync))).Contains(""),
             "all of them have applied the founding");
         var id = Assert.Single(ids.Distinct());
-        Assert.All(cluster.Nodes, node => Assert.Contains(id, MarkOf(node), StringComparison.Ordinal));
+        Assert.All(cluster.Nodes, node => Assert.Equal(id, node.ReadClusterId()));
     }
 
     [Fact]
@@ -127,9 +126,9 @@ public sealed class FormationTests
 
         // A node also refuses to start if its directory contains another cluster's state.
         fresh.Process.Kill();
-        var mark = JsonNode.Parse(MarkOf(left))!;
-        (mark["Name"], mark["Checksum"], mark["FileHash"]) = (fresh.Name, null, null);
-        await File.WriteAllTextAsync(MarkFileOf(fresh), mark.ToJsonString(), TestContext.Current.CancellationToken);
+        var mark = left.ReadMarker();
+        mark["Name"] = fresh.Name;
+        fresh.WriteMarker(mark);
         fresh.Start(cluster.Members);
         var mixed = await fresh.Process.EndAsync();
         Assert.NotEqual(0, mixed.ExitCode);
@@ -164,10 +163,6 @@ public sealed class FormationTests
     }
 
     private static async Task<string> IdOfAsync(ScheddNode node) => (await node.Api.GetClusterAsync()).ClusterId;
-
-    private static string MarkFileOf(ScheddNode node) => Path.Combine(node.Directory, "node.json");
-
-    private static string MarkOf(ScheddNode node) => File.ReadAllText(MarkFileOf(node));
 
     private static async Task<bool> ListensAsync(ScheddNode node)
     {

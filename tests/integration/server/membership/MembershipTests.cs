@@ -226,11 +226,9 @@ public sealed class MembershipTests
 
         async Task RejectedAsync(ScheddNode newcomer, ScheddNode known)
         {
-            var mark = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(known.Directory, "node.json")))!;
-            (mark["Name"], mark["ClusterId"], mark["Retired"], mark["Checksum"]) = (newcomer.Name, null, null, null);
-            mark["FileHash"] = null;
-            Directory.CreateDirectory(newcomer.Directory);
-            await File.WriteAllTextAsync(Path.Combine(newcomer.Directory, "node.json"), mark.ToJsonString());
+            var mark = known.ReadMarker();
+            (mark["Name"], mark["ClusterId"], mark["Retired"]) = (newcomer.Name, null, null);
+            newcomer.WriteMarker(mark);
             newcomer.Start(Often);
             await newcomer.Process.LogsAsync(LogEvent.NodeStarted);
             var rejection = await RunAsync(cluster[0], "cluster", "add", newcomer.Membership);

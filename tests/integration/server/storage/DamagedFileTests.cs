@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Sched.Sdk;
 using Sched.Tests.Integration.Access;
 using Sched.Tests.Nodes;
@@ -76,10 +75,9 @@ public sealed class DamagedFileTests : IDisposable
     public async Task Verify_and_a_start_reject_valid_JSON_with_another_identity_or_a_retirement(string field, int code)
     {
         Directory.Move(await FillAsync(), Node.Directory);
-        var path = Path.Combine(Node.Directory, "node.json");
-        var mark = JsonNode.Parse(await File.ReadAllTextAsync(path, Stop))!;
-        (mark[field], mark["FileHash"]) = ("changed", null);
-        await File.WriteAllTextAsync(path, mark.ToJsonString(), Stop);
+        var mark = Node.ReadMarker();
+        mark[field] = "changed";
+        Node.WriteMarker(mark, withHash: field == "Retired");
 
         Assert.Equal(1, (await ScheddProcess.RunAsync("verify", "--data-dir", Node.Directory)).Code);
         Start();
