@@ -61,7 +61,7 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
     {
         if (request.Node == node.Settings.Name)
         {
-            alerts.Resolve(request.Alert);
+            alerts.Clear(request.Alert);
             return new ClearAlertResponse();
         }
 

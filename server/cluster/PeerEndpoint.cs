@@ -119,7 +119,7 @@ internal sealed class PeerEndpoint(
 
     public override Task<ClearAlertResponse> ClearAlert(ClearAlertRequest request, ServerCallContext context)
     {
-        alerts.Resolve(request.Alert);
+        alerts.Clear(request.Alert);
         return Task.FromResult(new ClearAlertResponse());
     }
 

@@ -362,6 +362,7 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     private readonly Lock _checkErrorsLock = new();
     private readonly SortedDictionary<string, string> _errorsByCheck = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, RaisedAlert> _firingByKind = new(StringComparer.Ordinal);
+    private volatile bool _needsFileRepair;
 
     private sealed record RaisedAlert(string Text, DateTimeOffset Since, ApiError? SubmitRejection, string NodeName);
 
@@ -378,6 +379,12 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
 
     /// <summary>True if this node's data is known to be corrupt, so that it must not be copied from here.</summary>
     public bool HasCorruption => IsFiring(FileCorrupt) || IsFiring(RecordCorrupt);
+
+    /// <summary>
+    /// True from <see cref="FileCorrupt"/> until the node resolves it, so that a repair continues after
+    /// <see cref="Clear"/>.
+    /// </summary>
+    public bool NeedsFileRepair => _needsFileRepair;
 
     // The dictionary's own ToArray is atomic. The copy that OrderBy makes throws if an alert is raised meanwhile.
     public IEnumerable<Alert> FiringAlerts => _firingByKind.ToArray()
@@ -401,6 +408,11 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
         {
             Resolve(name);
             return;
+        }
+
+        if (name == FileCorrupt)
+        {
+            _needsFileRepair = true;
         }
 
         var old = _firingByKind.GetValueOrDefault(name);
@@ -444,7 +456,19 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
         }
     }
 
+    /// <summary>Ends an alert because its cause is gone.</summary>
     public void Resolve(string name)
+    {
+        if (name == FileCorrupt)
+        {
+            _needsFileRepair = false;
+        }
+
+        Clear(name);
+    }
+
+    /// <summary>Ends an alert at an operator's request, although its cause may remain.</summary>
+    public void Clear(string name)
     {
         if (_firingByKind.TryRemove(name, out var raised))
         {

@@ -9,7 +9,7 @@ namespace Sched.Server.Monitors;
 internal sealed class CheckpointObserver(EngineHost host, StoreCheckpointPart store, NodeAlerts alerts)
     : ICheckpointObserver
 {
-    public bool IsCorruptionKnown => alerts.IsFiring(NodeAlerts.FileCorrupt);
+    public bool IsCorruptionKnown => alerts.NeedsFileRepair;
 
     public ReadOnlyMemory<byte> ReadStateDigest() =>
         DigestHistory.Encode(host.Read(static engine => engine.Digest));

@@ -30,6 +30,17 @@ public sealed class NodeAlertsTests
     }
 
     [Fact]
+    public void A_corrupt_file_needs_its_repair_until_it_is_resolved_even_if_an_operator_clears_the_alert()
+    {
+        _alerts.RaiseOrResolve(NodeAlerts.FileCorrupt, "segments/1 is corrupt");
+        _alerts.Clear(NodeAlerts.FileCorrupt);
+        Assert.Equal((false, true), (_alerts.HasCorruption, _alerts.NeedsFileRepair));
+
+        _alerts.RaiseOrResolve(NodeAlerts.FileCorrupt, null);
+        Assert.False(_alerts.NeedsFileRepair);
+    }
+
+    [Fact]
     public void Submits_are_rejected_while_any_alert_has_a_rejection()
     {
         Assert.Null(_alerts.SubmitRejectionError);
