@@ -141,17 +141,17 @@ internal sealed partial class FollowUpSubmitter(
         var template = FollowUpTemplate.Read(pending.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead);
         var body = JobBody.Read(template.Job.Body);
         var queue = template.Queue.Length > 0 ? template.Queue : parentQueue;
-        var fairnessKey = template.Job.Key.IsEmpty ? parent.Key : template.Job.Key;
-        var parentBody = await IsFirstJobDeletedAsync(batch)
-            ? new JobBody("", "", [], [], default)
-            : JobBody.Read(parent.Body);
+        var isParentDeleted = await IsFirstJobDeletedAsync(batch);
+        var inheritsKey = template.Job.Key.IsEmpty && !(isParentDeleted && batch!.HasSeveralKeys);
+        var fairnessKey = inheritsKey ? parent.Key : template.Job.Key;
+        var parentBody = isParentDeleted ? new JobBody("", "", [], [], default) : JobBody.Read(parent.Body);
         var headers = MergeHeaders(parentBody.Headers, body.Headers, metadata);
         var labels = body.Labels.Concat(parentBody.ListInheritedLabels(body.Labels));
         body = body with { Labels = [.. labels.OrderBy(static label => label.Key, StringComparer.Ordinal)] };
         var bytes = new ArrayBufferWriter<byte>();
 
         // A batch's follow-up with a key of its own is tied to the first job only by what it has inherited.
-        var hasOrigin = batch is not { BelongsToScheduleRun: false } || template.Job.Key.IsEmpty
+        var hasOrigin = batch is not { BelongsToScheduleRun: false } || inheritsKey
             || parentBody.Headers.Length + parentBody.Labels.Length > 0;
         if (hasOrigin && host.Read(static engine => engine.Rules.ErasesKeys))
         {

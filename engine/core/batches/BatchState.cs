@@ -5,6 +5,8 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class BatchState(long number, uint ns, string name, ulong contentHash)
 {
+    public const ulong SeveralKeys = ulong.MaxValue;
+
     private const int RunStateCount = (int)RunState.Unknown + 1;
 
     public long Number => number;
@@ -45,6 +47,12 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
 
     /// <summary>The queue to which <see cref="FirstJobSeq"/> was submitted.</summary>
     public string FirstJobQueueName { get; set; } = "";
+
+    /// <summary>
+    /// The hash of the fairness key of all jobs that were added from feature level 3 on, excluding follow-ups. It is 0
+    /// before the first, and <see cref="SeveralKeys"/> once two keys differ.
+    /// </summary>
+    public ulong KeyHash { get; set; }
 
     /// <summary>The most recently added job, excluding the schedule run that owns the batch; 0 for none.</summary>
     public long LastJobSeq { get; set; }
@@ -153,6 +161,8 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
     public ref BatchFollowUp GetFollowUp(FollowUpKind kind) =>
         ref kind == FollowUpKind.OnBatchEnd ? ref OnFinishFollowUp : ref OnSuccessFollowUp;
 
+    public void RecordKey(ulong hash) => KeyHash = KeyHash == 0 || KeyHash == hash ? hash : SeveralKeys;
+
     public void AdjustFinishedCount(RunState state, int delta)
     {
         FinishedCountsByState[(int)state] += delta;
@@ -188,6 +198,7 @@ internal sealed class BatchState(long number, uint ns, string name, ulong conten
         CompletedAtMs = CompletedAtMs,
         FirstJobSeq = FirstJobSeq,
         FirstJobQueueName = FirstJobQueueName,
+        HasSeveralKeys = KeyHash == SeveralKeys,
         HasFailed = HasFailed,
         IsFailureAccepted = IsFailureAccepted,
         JobCount = JobCount,

@@ -56,5 +56,6 @@ internal sealed partial class BatchTable : ISnapshotPart
         OnFinishFollowUp = fields.SerializeRow(batch.OnFinishFollowUp),
         OnSuccessFollowUp = fields.SerializeRow(batch.OnSuccessFollowUp),
         ScheduleRun = fields.SerializeRow(batch.ScheduleRun),
+        KeyHash = fields.Version >= 4 ? fields.Serialize(batch.KeyHash) : 0,
     };
 }

@@ -37,6 +37,9 @@ public sealed record BatchView(long Number, uint NamespaceNumber, string Name)
     /// <summary>The job whose settings the batch's follow-ups inherit; 0 if the batch is empty.</summary>
     public long FirstJobSeq { get; init; }
 
+    /// <summary>Whether the batch's jobs differ in their fairness keys. It is known from feature level 3.</summary>
+    public bool HasSeveralKeys { get; init; }
+
     /// <summary>The queue to which <see cref="FirstJobSeq"/> was submitted.</summary>
     public string FirstJobQueueName { get; init; } = "";
 

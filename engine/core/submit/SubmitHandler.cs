@@ -270,6 +270,11 @@ internal sealed partial class SubmitHandler(
         var result = runFactory.CreateRuns(
             queues[queue], in request, occurrence, dueMs, key, policy, in claim, targets);
         batches.AddJob(batch, result.RunSeq, queues[queue].Name, isFollowUp: false);
+        if (entry.Rules.ErasesKeys)
+        {
+            batch.RecordKey(SipHash.Hash128(entry.HashKey, request.Spec.Key.Span).Low);
+        }
+
         return result;
     }
 

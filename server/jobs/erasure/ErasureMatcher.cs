@@ -14,6 +14,7 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
     private readonly byte[] _key = Encoding.UTF8.GetBytes(erasure.StartCommand.Change.Key);
     private readonly long _keyHash = OriginKeys.Hash(Encoding.UTF8.GetBytes(erasure.StartCommand.Change.Key));
     private readonly Dictionary<string, (long Seq, bool IsMatch)> _originsById = [];
+    private readonly Dictionary<string, JobRecord> _recordsById = [];
 
     /// <summary>Whether a job, a batch or a schedule revision has data of the key.</summary>
     public async ValueTask<bool> MatchesAsync(JobRecord record)
@@ -39,6 +40,26 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
             : engine.Schedules.Find(ns, record.Id.Span)?.Revision == record.Seq)
         && !await MatchesJobAsync(record, MaxAncestorsRead);
 
+    /// <summary>
+    /// Whether a job is the follow-up of a batch whose follow-ups the erasure spares, or descends from one. It has only
+    /// inherited data of the key, and does the work of other keys.
+    /// </summary>
+    public async ValueTask<bool> ServesOtherKeysAsync(JobRecord job, int readsLeft = MaxAncestorsRead)
+    {
+        var body = JobBody.Read(job.Spec.Body);
+        if ((body.Lineage?.ParentId ?? FindPredecessorId(in job, in body)) is { } originId)
+        {
+            return readsLeft > 0 && await FindOriginAsync(originId) is { Seq: > 0 } origin && origin.Seq < job.Seq
+                && (!HasKey(job.Spec) || HasKey(origin.Spec)) && await ServesOtherKeysAsync(origin, readsLeft - 1);
+        }
+
+        return FindServerHeader(in job, in body, "sched-batch") is { } name
+            && (node.Host.Read(engine => engine.Batches.Find(ns, name)) is { } batch && batch.Number < job.Seq
+                ? await node.RecordReader.ReadJobsAsync([batch.Number]) is [{ Seq: > 0 } templates]
+                    && !await MatchesBatchAsync(templates.Spec, batch)
+                : !HasKey(job.Spec));
+    }
+
     /// <summary>Whether the erasure's caller lacks the role to remove a record.</summary>
     public bool IsForbidden(JobRecord record) => erasure.StartCommand.Restrictions.LacksCommandRole
         && (ShellJobDetector.HasCommand(record.Spec)
@@ -48,8 +69,11 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
         Array.Find(body.Headers, header => header.Key == name).Value;
 
     // A handler may pass its own headers on to any job. Only the server gives a job an ID of UUID version 8.
+    private static string? FindServerHeader(in JobRecord job, in JobBody body, string name) =>
+        JobIds.IsUuid(job.Id.Span) && job.Id.Span[14] == '8' ? FindHeader(in body, name) : null;
+
     private static string? FindPredecessorId(in JobRecord job, in JobBody body) =>
-        JobIds.IsUuid(job.Id.Span) && job.Id.Span[14] == '8' ? FindHeader(in body, "sched-parent") : null;
+        FindServerHeader(in job, in body, "sched-parent");
 
     private static JobSpec[] ReadFollowUps(JobSpec job) =>
     [
@@ -64,10 +88,11 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
 
     private bool HasKey(in JobSpec spec) => spec.Key.Span.SequenceEqual(_key);
 
-    // A batch's follow-up without a key of its own gets the key of the batch's first job.
+    // A batch's follow-up without a key of its own belongs to the key that all of the batch's jobs have.
     private async ValueTask<bool> MatchesBatchAsync(JobSpec templates, BatchView batch) =>
         HasFollowUpOfKey(templates)
-        || (batch.FirstJobSeq > 0 && ReadFollowUps(templates).Any(static followUp => followUp.Key.IsEmpty)
+        || (batch is { FirstJobSeq: > 0, HasSeveralKeys: false }
+            && ReadFollowUps(templates).Any(static followUp => followUp.Key.IsEmpty)
             && await node.RecordReader.ReadJobsAsync([batch.FirstJobSeq]) is [{ Seq: > 0 } first]
             && await MatchesJobAsync(first, MaxAncestorsRead));
 
@@ -110,7 +135,9 @@ internal sealed class ErasureMatcher(Replica node, BulkView erasure, uint ns)
     {
         try
         {
-            return await new JobLookup(node).FindRecordAsync(erasure.StartCommand.Namespace, id);
+            return _recordsById.TryGetValue(id, out var record)
+                ? record
+                : _recordsById[id] = await new JobLookup(node).FindRecordAsync(erasure.StartCommand.Namespace, id);
         }
         catch (CorruptRecordException)
         {

@@ -56,8 +56,10 @@ internal sealed class ErasureSteps(Replica node, BulkView erasure, int maxJobs)
             for (var i = 0; i < seqs.Length && HasRoom(); i++)
             {
                 // A step has only one reason for the records that it leaves out.
+                var canRun = areLive[i] || outcomes[i].State is RunState.Dead or RunState.Unknown;
                 var isOfOtherKey = (areLive[i] || !outcomes[i].IsDeleted)
-                    && await matcher.BelongsToOtherKeyAsync(records[i]);
+                    && (await matcher.BelongsToOtherKeyAsync(records[i])
+                        || (canRun && records[i].Seq > 0 && await matcher.ServesOtherKeysAsync(records[i])));
                 if ((areOfOtherKey ??= isOfOtherKey) != isOfOtherKey)
                 {
                     return CreateStep();

@@ -143,10 +143,10 @@ public sealed class ErasureApiTests
     }
 
     [Theory]
-    [InlineData("", 0)]
+    [InlineData("", 1)]
     [InlineData(", 'key': 'a'", 0)]
     [InlineData(", 'key': 'report'", 1)]
-    public async Task Only_a_batch_follow_up_with_another_key_runs_and_it_inherits_nothing(string key, int count)
+    public async Task A_shared_batch_follow_up_runs_unless_it_names_the_key_and_inherits_nothing(string key, int count)
     {
         await using var node = await FamilyNode.StartAsync();
         await node.App.MustAsync("POST /v1/batches", $"{{'name': 'b', 'on_finish': {{'type': 'end'{key}}}}}");
@@ -161,6 +161,40 @@ public sealed class ErasureApiTests
         Assert.Equal(JobState.Succeeded, (await node.GetAsync("b/2")).State);
         Assert.Equal(1 + count, (await ListIdsAsync(node)).Length);
         Assert.DoesNotContain("secret", $"{await node.Admin.MustAsync("GET /v1/jobs")}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "a", false)]
+    [InlineData("", "b", true)]
+    [InlineData(", 'key': 'report'", "b", true)]
+    public async Task A_shared_batch_follow_up_that_has_inherited_data_is_erased_only_after_it_has_run(
+        string key, string secondKey, bool isShared)
+    {
+        await using var node = await FamilyNode.StartAsync();
+        await node.App.MustAsync(
+            "POST /v1/batches", $"{{'name': 'b', 'on_finish': {{'type': 't', 'queue': 'end'{key}}}}}");
+        foreach (var (id, jobKey) in new[] { ("1", "a"), ("2", secondKey) })
+        {
+            await node.App.MustAsync(
+                "POST /v1/jobs",
+                $"{{'id': '{id}', 'batch': 'b', 'type': 't', 'queue': 'q', 'key': '{jobKey}', "
+                    + $"'labels': {{'to': 'secret-{jobKey}'}}}}");
+            await node.WorkAsync("q", "{'success': true}");
+        }
+
+        await node.App.MustAsync("POST /v1/batches/b:close");
+        await node.GetAsync("b/1");
+
+        var report = $"{await EraseAsync(node)}";
+
+        Assert.Equal(isShared, report.Contains("FOLLOW_UP_OF_OTHER_KEY", StringComparison.Ordinal));
+        if (isShared)
+        {
+            await node.WorkAsync("end", "{'success': true}");
+            await EraseAsync(node);
+        }
+
+        Assert.DoesNotContain("secret-a", $"{await node.Admin.MustAsync("GET /v1/jobs")}", StringComparison.Ordinal);
     }
 
     [Fact]
