@@ -87,8 +87,8 @@ public sealed record OutboxSql
         """;
 
     /// <summary>
-    /// Deletes the undelivered rows of <c>@key</c>, except cancels. It skips rows that a relay has locked, because the
-    /// relay may be waiting for an unreachable cluster. The relay deletes what is left.
+    /// Deletes the undelivered rows of <c>@key</c>, except cancels and pauses. It skips rows that a relay has locked,
+    /// because the relay may be waiting for an unreachable cluster. The relay deletes what is left.
     /// </summary>
     public required string RemoveOlder { get; init; }
 
@@ -397,16 +397,16 @@ public sealed record OutboxSql
     };
 
     // The relay deletes a superseded row instead of sending it, even a rejected one. The cluster may have forgotten
-    // the later version by now, and would revive a cancelled job. A waiting cancel is superseded only by another
-    // cancel, because a later set may be rejected, and does not stop a running job.
+    // the later version by now, and would revive a cancelled job. A waiting cancel or pause is superseded only by a
+    // cancel, because a later set may be rejected and does not stop a running job, and a later put may keep the state.
     private string IsSuperseded => $"""
         (((is_cancel = 0 OR rejected IS NOT NULL) AND EXISTS (SELECT 1 FROM sched_outbox_versions latest {ReadHint}
             WHERE latest.key_hash = sched_outbox.key_hash AND latest.version > sched_outbox.version))
-        OR (is_cancel = 1 AND {HasCancel(">")}))
+        OR (is_cancel <> 0 AND {HasOther("is_cancel = 1", ">")}))
         """;
 
-    // A row waits for its key's older cancels, which the cluster would ignore after a higher version.
-    private string IsReady => $"(rejected IS NULL AND NOT {HasCancel("<")} AND NOT {IsBlocked})";
+    // A row waits for its key's older cancels and pauses, which the cluster would ignore after a higher version.
+    private string IsReady => $"(rejected IS NULL AND NOT {HasOther("is_cancel <> 0", "<")} AND NOT {IsBlocked})";
 
     // A row is free again as soon as the rejected row that blocked it is deleted or retried.
     private string IsBlocked => $"""
@@ -515,8 +515,8 @@ public sealed record OutboxSql
             ["START TRANSACTION", .. Enumerable.Range(0, rows).Select(i => statement(name => $"@{name}{i}")), "COMMIT"])
         : statement(name => List(name, rows));
 
-    private string HasCancel(string comparison) => $"""
+    private string HasOther(string condition, string comparison) => $"""
         EXISTS (SELECT 1 FROM sched_outbox other {ReadHint} WHERE other.key_hash = sched_outbox.key_hash
-            AND other.is_cancel = 1 AND other.version {comparison} sched_outbox.version)
+            AND other.{condition} AND other.version {comparison} sched_outbox.version)
         """;
 }

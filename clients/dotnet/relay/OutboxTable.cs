@@ -38,9 +38,8 @@ public sealed record OutboxRow(long Position, string Id, PreparedOperation Opera
 }
 
 /// <summary>The columns of a row to insert; see <see cref="OutboxRow"/>.</summary>
-/// <param name="IsCancel">Whether the operation cancels a unique key's jobs or deletes a schedule.</param>
 public sealed record NewOutboxRow(
-    string Id, ReadOnlyMemory<byte> Operation, string? KeyHash, bool IsCancel, string? Queue, string? OrderHash)
+    string Id, ReadOnlyMemory<byte> Operation, string? KeyHash, OutboxEffect Effect, string? Queue, string? OrderHash)
 {
     /// <summary>The key hash of a job that has a unique key but no version; otherwise null.</summary>
     public string? UnversionedKeyHash { get; init; }
@@ -116,7 +115,7 @@ public sealed class OutboxTable(
         ];
         var added = await (operation.KeyHash is not null
             ? QueryAsync(
-                guard + _sql.AddVersioned, cancellationToken, [.. row, ("@cancel", operation.IsCancel ? 1 : 0)])
+                guard + _sql.AddVersioned, cancellationToken, [.. row, ("@cancel", (int)operation.Effect)])
             : QueryAsync(guard + _sql.Add, cancellationToken, row));
         return (Number(added[^1][0]), Number(added[^1][1]), operation.KeyHash is null ? 0 : Number(added[0][0]));
     }

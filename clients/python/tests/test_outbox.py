@@ -208,6 +208,17 @@ async def test_keys_schedules_and_signals_follow_their_last_commit(
     assert missing.value.reason == "SCHEDULE_NOT_FOUND"
 
 
+async def test_a_later_put_keeps_the_pause_of_an_undelivered_put(sched: AsyncSched, database: str, name: str) -> None:
+    async with begin_async("psycopg", database) as connection:
+        outbox, job = sched.in_transaction(connection), sched.prepare("t", queue=name)
+        await outbox.put_schedule(name, job, cron="0 8 1 1 *", paused=True)
+        await outbox.put_schedule(name, job, cron="0 9 1 1 *", time_zone="Europe/Berlin")
+    await relayed(database)
+
+    schedule = (await sched.get_schedule(name)).raw
+    assert (schedule["state"], schedule["time_zone"]) == ("PAUSED", "Europe/Berlin")
+
+
 async def test_the_relay_creates_a_declared_queue_with_its_ordering(url: str, database: str, name: str) -> None:
     sched = AsyncSched(url, name=name)
     sched.queue(name, ordering="BLOCK")

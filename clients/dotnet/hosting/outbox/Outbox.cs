@@ -45,7 +45,7 @@ internal sealed class Outbox(
     public OutboxOperation NewCancel(string uniqueKey) =>
         new($"cancel {uniqueKey} {NewId()}", SchedClient.PrepareCancelByUniqueKey(uniqueKey), HashOfSets(uniqueKey))
         {
-            IsCancel = true,
+            Effect = OutboxEffect.Cancel,
         };
 
     /// <summary>The signals of one job and name are sent in order, so that the first to commit wins.</summary>
@@ -87,13 +87,16 @@ internal sealed class Outbox(
 
         OutboxTimesValidator.ValidateTimes(schedule, NamespaceOf(client));
         OutboxTimesValidator.ValidateDue(schedule.Job, time.GetUtcNow());
-        return new($"put-schedule {schedule.Name} {NewId()}", Protect(prepared), HashOf("schedule", schedule.Name));
+        return new($"put-schedule {schedule.Name} {NewId()}", Protect(prepared), HashOf("schedule", schedule.Name))
+        {
+            Effect = prepared.PausesOrResumes ? OutboxEffect.Pause : OutboxEffect.Set,
+        };
     }
 
     public OutboxOperation NewDelete(string name) =>
         new($"delete-schedule {name} {NewId()}", SchedClient.PrepareDeleteSchedule(name), HashOf("schedule", name))
         {
-            IsCancel = true,
+            Effect = OutboxEffect.Cancel,
         };
 
     public OutboxOperation NewSetOverride(string queue, string key, KeyLimits limits) =>

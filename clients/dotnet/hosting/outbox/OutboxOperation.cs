@@ -25,8 +25,7 @@ public sealed class OutboxOperation
 
     internal bool HasGeneratedId { get; init; }
 
-    /// <summary>Whether the operation cancels a unique key's jobs or deletes a schedule.</summary>
-    internal bool IsCancel { get; init; }
+    internal OutboxEffect Effect { get; init; }
 
     /// <summary>The job that the operation submits; null if it submits none.</summary>
     internal JobRequest? Job { get; init; }
@@ -49,7 +48,7 @@ public sealed class OutboxOperation
     public override string ToString() => Id;
 
     internal NewOutboxRow ToRow() =>
-        new(Id, Prepared.Bytes, KeyHash, IsCancel, Job?.Queue, OrderHash) { UnversionedKeyHash = UnversionedKeyHash };
+        new(Id, Prepared.Bytes, KeyHash, Effect, Job?.Queue, OrderHash) { UnversionedKeyHash = UnversionedKeyHash };
 }
 
 /// <summary>Identifies the transaction in which an operation was written.</summary>

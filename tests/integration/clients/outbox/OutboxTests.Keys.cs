@@ -15,6 +15,21 @@ public abstract partial class OutboxTests
     private static readonly TimeSpan TooLate = TimeSpan.FromMilliseconds((1L << 40) - 2);
 
     [Fact]
+    public async Task A_later_put_keeps_the_pause_of_an_undelivered_put()
+    {
+        using var host = NewHost();
+        var daily = ScheduleTimes.Daily(new TimeOnly(8, 0), "UTC");
+        await RunInAsync(host, jobs => jobs.PutSchedule(_queue, daily, new Paid(1), new() { Paused = true }));
+        await RunInAsync(host, jobs => jobs.PutSchedule(_queue, daily, new Paid(2)));
+
+        await DrainAsync(host);
+
+        var schedule = await host.Services.GetRequiredService<SchedClient>().Schedules.GetAsync(_queue, Cancelled);
+        Assert.Equal(V1.ScheduleState.Paused, schedule.Proto.State);
+        Assert.Contains('2', schedule.Proto.Spec.Job.Payload.ToStringUtf8());
+    }
+
+    [Fact]
     public async Task The_last_operation_on_a_key_or_schedule_takes_effect()
     {
         using var host = NewHost();
