@@ -54,7 +54,8 @@ export class AesGcmCodec implements PayloadCodec {
   }
 
   async fingerprint(data: Buffer, key: string): Promise<Buffer> {
-    return createHmac("sha256", this.#fingerprintKey).update(`${key}\0`).update(data).digest();
+    const keyId = data[0] === 1 ? this.#currentKeyId : "";
+    return createHmac("sha256", this.#fingerprintKey).update(`${key}\0${keyId}`).update(data).digest();
   }
 
   #findKey(id: string): Buffer {

@@ -13,7 +13,10 @@ export interface PayloadCodec {
    * @throws {KeyDeletedError} No worker will ever be able to.
    */
   decode(data: Buffer, key: string): Promise<Uint8Array>;
-  /** Returns a keyed hash of at least 16 bytes, such as an HMAC. It must not change when encryption keys rotate. */
+  /**
+   * Returns a keyed hash of at least 16 bytes, such as an HMAC. It must not change when encryption keys rotate, unless
+   * the data starts with the byte 1. That marks a schedule, which is encrypted again only if its hash changes.
+   */
   fingerprint(data: Buffer, key: string): Promise<Uint8Array>;
 }
 

@@ -87,8 +87,9 @@ export class Encoder {
     return prepared && this.#codec ? this.encodeJob(prepared.toJSON(), scope, inheritedKey) : job;
   }
 
+  /** The first byte of the scope lets a codec have the schedule encrypted with a new key. */
   async encodeSchedule(schedule: WireScheduleSpec): Promise<WireScheduleSpec> {
-    return { ...schedule, job: await this.encodeJob(schedule.job as WithPayload, schedule.name) };
+    return { ...schedule, job: await this.encodeJob(schedule.job as WithPayload, `\x01${schedule.name}`) };
   }
 
   /** Encodes an attempt's error, if the client should. Never throws. */

@@ -159,7 +159,10 @@ describe("codec", { concurrency: 6 }, () => {
 
     const [, , etag] = await call(before, 1);
 
-    assert.deepEqual(await call(after, 1), [true, true, etag]);
+    assert.deepEqual(await call(before, 1), [true, true, etag]);
+    const [job, run, rotatedEtag] = await call(after, 1);
+    assert.deepEqual([job, run], [true, true]);
+    assert.notEqual(rotatedEtag, etag);
     await assert.rejects(call(after, 2), { reason: "JOB_ID_REUSED" });
     await assert.rejects(after.signal("j", "go", 2), { reason: "SIGNAL_TOO_LATE" });
     await before.submit("t", 1, { id: "k" });

@@ -174,7 +174,10 @@ async def test_a_repeat_with_a_rotated_key_is_a_duplicate(url: str, name: str) -
 
     *_, etag = await call(AsyncSched(url, codec=aes()))
 
-    assert await call(AsyncSched(url, codec=aes(old=OLD, much_newer=NEW))) == (True, True, etag)
+    assert await call(AsyncSched(url, codec=aes())) == (True, True, etag)
+    *duplicates, rotated_etag = await call(AsyncSched(url, codec=aes(old=OLD, much_newer=NEW)))
+    assert duplicates == [True, True]
+    assert rotated_etag != etag
 
 
 @pytest.mark.parametrize("in_step", [False, True])

@@ -81,7 +81,8 @@ public sealed class AesGcmCodec : IPayloadCodec
         ReadOnlyMemory<byte> data, string key, CancellationToken cancellationToken)
     {
         using var hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, _fingerprintKey);
-        hash.AppendData(Encoding.UTF8.GetBytes($"{key}\0"));
+        var keyId = data.Span is [(byte)Internal.PayloadEncoder.ScheduleMark, ..] ? _currentKeyId : "";
+        hash.AppendData(Encoding.UTF8.GetBytes($"{key}\0{keyId}"));
         hash.AppendData(data.Span);
         return new(hash.GetHashAndReset());
     }

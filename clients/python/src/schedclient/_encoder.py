@@ -78,7 +78,8 @@ class Encoder:
         return encoded
 
     async def encode_schedules(self, schedules: Sequence[Json]) -> list[Json]:
-        return [each | {"job": await self.encode_job(each["job"], each["name"])} for each in schedules]
+        """The first byte of the scope lets a codec have a schedule encrypted with a new key."""
+        return [each | {"job": await self.encode_job(each["job"], f"\x01{each['name']}")} for each in schedules]
 
     async def encode_signal(self, request: Json, job_id: str, key: str) -> Json:
         text = base64.b64decode(request["value_base64"]).decode()

@@ -35,7 +35,11 @@ class PayloadCodec(Protocol):
         """
 
     async def fingerprint(self, data: bytes, key: str) -> bytes:
-        """Returns a keyed hash of at least 16 bytes, such as an HMAC. It must not change when other keys rotate."""
+        """Returns a keyed hash of at least 16 bytes, such as an HMAC.
+
+        It must not change when other keys rotate, unless the data starts with the byte 1. That marks a schedule, which
+        is encrypted again only if its hash changes.
+        """
 
 
 class KeyDeletedError(Exception):
@@ -103,7 +107,8 @@ class AesGcmCodec:
 
     async def fingerprint(self, data: bytes, key: str) -> bytes:
         """See ``PayloadCodec.fingerprint``."""
-        return hmac.digest(self._fingerprint_key, key.encode() + b"\0" + data, "sha256")
+        key_id = self._current_key_id if data.startswith(b"\x01") else ""
+        return hmac.digest(self._fingerprint_key, f"{key}\0{key_id}".encode() + data, "sha256")
 
     def _cipher(self, id: str) -> "AESGCM":
         if id not in self._ciphers:

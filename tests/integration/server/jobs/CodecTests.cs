@@ -56,6 +56,22 @@ public sealed class CodecTests(OneNode fixture)
         Assert.Equal(ErrorReasons.JobIdReused, error.Reason);
     }
 
+    [Fact]
+    public async Task A_put_changes_a_schedule_once_after_a_rotation()
+    {
+        var etags = new List<string>();
+        foreach (var codec in new[] { Aes(), Aes(), Aes(("old", Old), ("new", New)), Aes(("old", Old), ("new", New)) })
+        {
+            using var client = ClientWith(codec);
+            var job = new JobRequest { Type = "t", Payload = Secret };
+            await client.Schedules.PutAsync(
+                new ScheduleRequest { Name = "codec-rotated", Times = new() { Manual = true }, Job = job }, Stop);
+            etags.Add((await client.Schedules.GetAsync("codec-rotated", Stop)).Proto.Etag);
+        }
+
+        Assert.Equal([2, 2], etags.CountBy(static etag => etag).Select(static each => each.Value));
+    }
+
     [Theory]
     [InlineData(false, "CODEC_MISSING")]
     [InlineData(true, "The key 'old' is unknown")]

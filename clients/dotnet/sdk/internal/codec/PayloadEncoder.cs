@@ -13,6 +13,9 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal sealed class PayloadEncoder(IPayloadCodec? codec)
 {
+    /// <summary>Starts a schedule's scope, so that a codec can have the schedule encrypted with a new key.</summary>
+    public const char ScheduleMark = '\u0001';
+
     private const int FingerprintBytes = 16;
     private const int MaxNameChars = 64;
 
@@ -63,7 +66,7 @@ internal sealed class PayloadEncoder(IPayloadCodec? codec)
             V1.JobSpec job => (await EncodeAsync(job, "", job.Id, cancellationToken))!,
             V1.ScheduleSpec schedule => new V1.ScheduleSpec(schedule)
             {
-                Job = await EncodeAsync(schedule.Job, "", schedule.Name, cancellationToken),
+                Job = await EncodeAsync(schedule.Job, "", $"{ScheduleMark}{schedule.Name}", cancellationToken),
             },
             V1.PutSchedule put => new V1.PutSchedule(put)
             {
