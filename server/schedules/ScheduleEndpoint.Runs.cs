@@ -65,7 +65,7 @@ internal sealed partial class ScheduleEndpoint
         ThrowIf(node.CreateNamespaceErrors(ns).FromResultCode(
             result.Code, result.Code == ResultCode.ScheduleNotFound ? request.Name : id, queue));
         var isDuplicate = result.Code == ResultCode.Duplicate;
-        var dueMs = isDuplicate ? (await node.RecordReader.ReadJobsAsync([result.RunSeq]))[0].DueMs : result.DueMs;
+        var dueMs = isDuplicate ? await ReadFirstDueMsAsync(result.RunSeq, id, revision.Spec) : result.DueMs;
         return new SubmitJobResponse
         {
             Id = id,
@@ -75,6 +75,16 @@ internal sealed partial class ScheduleEndpoint
             DueAt = Times.ToTimestamp(epoch, dueMs),
             Revision = applied.LogIndex,
         };
+    }
+
+    // A run of another owner is that of an earlier schedule with this name.
+    private async Task<long> ReadFirstDueMsAsync(long seq, string id, Engine.JobSpec current)
+    {
+        var first = (await node.RecordReader.ReadJobsAsync([seq]))[0];
+        ThrowIf(first.Seq > 0 && JobBody.Read(first.Spec.Body).Owner != JobBody.Read(current.Body).Owner
+            ? InvalidField("operation_id", $"the run '{id}' of an earlier schedule has used it. Choose another one.")
+            : null);
+        return first.DueMs;
     }
 
     // Whoever chooses the payload submits a job, and needs the roles for that.

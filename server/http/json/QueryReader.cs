@@ -8,7 +8,7 @@ namespace Sched.Server.Http;
 /// <summary>Reads request fields from a query string: <c>?queue=img&amp;labels.team=shop</c>.</summary>
 internal static class QueryReader
 {
-    private const string NamespaceParameter = "namespace";
+    public const string NamespaceParameter = "namespace";
 
     /// <exception cref="JsonFieldException">A field is unknown or has an invalid value.</exception>
     public static void PopulateRequest(IQueryCollection query, IMessage request)

@@ -35,6 +35,9 @@ internal sealed class MulticallEndpoint(
             ? null
             : ApiErrors.InvalidField("calls", $"it has {request.Calls.Count:N0} calls. Send {range} at a time."));
         var (http, caller) = (context.GetHttpContext(), Caller.FromContext(context));
+        ApiErrors.ThrowIf(http.Request.Query.ContainsKey(QueryReader.NamespaceParameter)
+            ? ApiErrors.InvalidField("namespace", "a multicall has none. Put it into the query of each call.")
+            : null);
         if (caller.Seat.HasWaited)
         {
             // This may be the thread of the request that has given the seats back, which must not wait for this one.

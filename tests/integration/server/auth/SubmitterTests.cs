@@ -30,6 +30,31 @@ public sealed class SubmitterTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_trigger_is_no_duplicate_of_the_run_of_another_owners_deleted_schedule()
+    {
+        const string Put = "{'schedules': [{'name': 's', 'cron': '0 0 1 1 *', 'job': {'type': 't'}}]}";
+        const string Trigger = "POST /v1/schedules/s:trigger", Operation = "{'operation_id': 'o'}";
+        var (first, second) = (await _node.TokenAsync("first", Role.App), await _node.TokenAsync("second", Role.App));
+        await first.MustAsync("POST /v1/schedules", Put);
+        await first.MustAsync(Trigger, Operation);
+        Assert.True((bool?)(await first.MustAsync(Trigger, Operation))["duplicate"]);
+        await first.MustAsync("POST /v1/schedules:delete", "{'names': ['s']}");
+        await second.MustAsync("POST /v1/schedules", Put);
+
+        Assert.Equal("INVALID_FIELD", await second.ReasonAsync(Trigger, Operation));
+    }
+
+    [Fact]
+    public async Task A_multicall_with_a_namespace_of_its_own_is_rejected()
+    {
+        var caller = await _node.TokenAsync("caller", Role.Operate);
+
+        Assert.Equal(
+            "INVALID_FIELD",
+            await caller.ReasonAsync("POST /v1/multicall?namespace=shop", "{'calls': [{'method': 'GET /v1/jobs'}]}"));
+    }
+
+    [Fact]
     public async Task Operators_can_retry_each_others_submissions()
     {
         var (one, other) = (await _node.TokenAsync("one", Role.Operate), await _node.TokenAsync("other", Role.Operate));
