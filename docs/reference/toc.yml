@@ -24,7 +24,5 @@
   href: state-machine.md
 - name: Glossary
   href: glossary.md
-- name: Known issues
-  href: known-issues.md
 - name: Compatibility policy
   href: compatibility.md
