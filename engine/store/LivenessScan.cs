@@ -47,8 +47,8 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
 
     public ObsoleteRecords ObsoleteRecords { get; } = new([], []);
 
-    /// <summary>Whether a block stays whole if that saves space or copying. Default: true.</summary>
-    public bool KeepsObsoleteJobsInBlocks { get; init; } = true;
+    /// <inheritdoc cref="StoreCopier.SplitsBlocks"/>
+    public bool SplitsBlocks { get; init; }
 
     /// <summary>Finished runs that are retained only as history, so their large payloads can be dropped.</summary>
     public List<long> RunsToDropPayload { get; } = [];
@@ -130,9 +130,7 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
                 .Where(run => !ObsoleteRecords.RunSeqs.Contains(run)),
         ];
         var freedBytes = record.Bytes - (live.Length * record.BytesPerExtractedJob);
-        var isSplit = KeepsObsoleteJobsInBlocks
-            ? live.Length * 2 < record.JobCount && freedBytes > 0
-            : live.Length < record.JobCount;
+        var isSplit = SplitsBlocks ? live.Length < record.JobCount : live.Length * 2 < record.JobCount && freedBytes > 0;
         if (live.Length == 0 || (key.IsBlock && isSplit))
         {
             ObsoleteRecords.NonRunKeys.Add(key);

@@ -76,7 +76,7 @@ public sealed class StoreCopier : IDisposable
     {
         var scan = new LivenessScan(_source, _reader, _liveness, _faultLatch)
         {
-            KeepsObsoleteJobsInBlocks = !SplitsBlocks,
+            SplitsBlocks = SplitsBlocks,
         };
         scan.AddRecords(Address, end);
         scan.MarkObsolete();

@@ -127,8 +127,6 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         _applyContext.Effects.StateChanges?.Add(new StateChange(seq, IsBatch: false, IsFinal: true));
     }
 
-    public int AddOptionRow(in RunOptionsRow row) => OptionRows.Add(in row);
-
     public void RemoveOptionRow(int slot)
     {
         ReleasePolicy(OptionRows[slot].Options.PolicyIndex);

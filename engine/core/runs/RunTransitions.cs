@@ -45,7 +45,7 @@ internal sealed partial class RunTransitions(
     public void MarkLive(in RunOptionsRow row)
     {
         MarkLive(row.RunSeq, row.Options.OriginalQueueId, row.Options.SizeBytesLog2);
-        var slot = runs.AddOptionRow(in row);
+        var slot = runs.OptionRows.Add(in row);
         ready.Lines.MarkHeadStarted(row.RunSeq);
         if (batches.FindByScheduleRun(row.RunSeq) is { ScheduleRun.IsCountedAsLive: true } batch)
         {
