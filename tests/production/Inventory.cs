@@ -18,6 +18,9 @@ internal sealed class Inventory
         "NotificationChannel.waiting",
     ];
 
+    // The last release does not show these fields, so they appear during an upgrade from it.
+    private static readonly HashSet<string> NewSinceBaseline = ["skippedDays"];
+
     private readonly SortedDictionary<string, JsonNode> _objects = new(StringComparer.Ordinal);
 
     public IEnumerable<string> Names => _objects.Keys;
@@ -50,7 +53,7 @@ internal sealed class Inventory
         from name in earlier.Names.Union(Names)
         let before = earlier._objects.GetValueOrDefault(name)
         let after = _objects.GetValueOrDefault(name)
-        where !JsonNode.DeepEquals(before, after)
+        where before is null || after is null || ChangedFields(before.AsObject(), after.AsObject()).Any()
         select before is null ? $"{name} is new"
             : after is null ? $"{name} is missing"
             : $"{name} has changed: {string.Join(", ", ChangedFields(before.AsObject(), after.AsObject()))}";
@@ -58,6 +61,7 @@ internal sealed class Inventory
     private static IEnumerable<string> ChangedFields(JsonObject before, JsonObject after) =>
         from field in before.Concat(after).Select(static each => each.Key).Distinct()
         where !JsonNode.DeepEquals(before[field], after[field])
+            && (before.ContainsKey(field) || !NewSinceBaseline.Contains(field))
         select $"{field} from {before[field]?.ToJsonString() ?? "nothing"} to "
             + (after[field]?.ToJsonString() ?? "nothing");
 
