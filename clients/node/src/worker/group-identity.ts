@@ -65,13 +65,17 @@ export function fingerprintOf(children: readonly Child[], salt?: Buffer): Buffer
 }
 
 function columnOf(path: string, cells: Cell[], childCount: number, salt: Buffer | undefined): string {
-  const varies = new Set(cells.map(({ indexes, value }) => `${indexes}=${value}`)).size * childCount > cells.length;
+  const distinctCount = new Set(cells.map(({ indexes, value }) => `${indexes}=${value}`)).size;
+
+  // Any value of a type's only child may be its item.
+  const varies = (childCount === 1 && path !== "") || distinctCount * childCount > cells.length;
   return (varies ? hashOf(cells, salt) : CONSTANT) + createHash("sha256").update(path).digest("hex").slice(0, 8);
 }
 
 function hashOf(column: Cell[], salt: Buffer | undefined): string {
   // A constant in the items of arrays varies only in its positions.
-  const isConstant = column.every(({ indexes, value }) => indexes !== "" && value === column[0]?.value);
+  const isConstant =
+    column.length > 1 && column.every(({ indexes, value }) => indexes !== "" && value === column[0]?.value);
   const hash = createHash("sha256").update(salt ?? "");
   for (const { child, indexes, value } of column) hash.update(`${child}${indexes}=${isConstant ? "" : value}\0`);
   return hash.digest("hex").slice(0, 16);

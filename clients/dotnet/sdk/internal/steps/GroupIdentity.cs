@@ -71,8 +71,11 @@ internal static class GroupIdentity
         void Add(string path, Cell[] column, int childCount)
         {
             var distinctCount = column.DistinctBy(static cell => (cell.Indexes, cell.Value)).LongCount();
+
+            // Any value of a type's only child may be its item.
+            var varies = (childCount == 1 && path.Length > 0) || distinctCount * childCount > column.Length;
             columns.Add((
-                distinctCount * childCount > column.Length ? HashColumn(column, salt ?? []) : Constant,
+                varies ? HashColumn(column, salt ?? []) : Constant,
                 BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(path)))));
         }
     }
@@ -81,7 +84,8 @@ internal static class GroupIdentity
     {
         // A constant in the items of arrays varies only in its positions.
         var first = column[0];
-        var isConstant = first.Indexes.Length > 0 && Array.TrueForAll(column, cell => cell.Value == first.Value);
+        var isConstant = column.Length > 1 && first.Indexes.Length > 0
+            && Array.TrueForAll(column, cell => cell.Value == first.Value);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData(salt);
         foreach (var (child, indexes, _, value) in column)

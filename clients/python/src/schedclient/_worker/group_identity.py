@@ -53,13 +53,14 @@ def _payload_of(spec: Json) -> bytes:
 
 
 def _column_of(path: str, cells: list[_Cell], child_count: int, salt: bytes) -> bytes:
-    varies = len({cell[1:] for cell in cells}) * child_count > len(cells)
+    # Any value of a type's only child may be its item.
+    varies = (child_count == 1 and path != "") or len({cell[1:] for cell in cells}) * child_count > len(cells)
     return (_hash_of(cells, salt) if varies else CONSTANT) + hashlib.sha256(path.encode(errors="replace")).digest()[:4]
 
 
 def _hash_of(column: list[_Cell], salt: bytes) -> bytes:
     # A constant in the items of arrays varies only in its positions.
-    is_constant = column[0][1] != "" and len({value for _, _, value in column}) == 1
+    is_constant = len(column) > 1 and column[0][1] != "" and len({value for _, _, value in column}) == 1
     digest = hashlib.sha256(salt)
     for child, indexes, value in column:
         digest.update(f"{child}{indexes}={'' if is_constant else value}\0".encode(errors="replace"))
