@@ -117,6 +117,8 @@ def differences(old, new, path=""):
         return [each for name in names for each in differences(old.get(name), new.get(name), f"{path}/{name}")]
     if isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         return [each for n, pair in enumerate(zip(old, new, strict=True)) for each in differences(*pair, f"{path}/{n}")]
+    if old == [] and new is None:  # After a rollback, the older release does not know the newer one's empty lists.
+        return []
     return [] if old == new else [f"{path}: {json.dumps(old)[:200]} -> {json.dumps(new)[:200]}"]
 
 
