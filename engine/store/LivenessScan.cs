@@ -130,7 +130,9 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
                 .Where(run => !ObsoleteRecords.RunSeqs.Contains(run)),
         ];
         var freedBytes = record.Bytes - (live.Length * record.BytesPerExtractedJob);
-        var isSplit = SplitsBlocks ? live.Length < record.JobCount : live.Length * 2 < record.JobCount && freedBytes > 0;
+        var isSplit = SplitsBlocks
+            ? live.Length < record.JobCount
+            : live.Length * 2 < record.JobCount && freedBytes > 0;
         if (live.Length == 0 || (key.IsBlock && isSplit))
         {
             ObsoleteRecords.NonRunKeys.Add(key);

@@ -9,6 +9,6 @@ public enum OutboxEffect
     /// <summary>It cancels a unique key's jobs or deletes a schedule. Only a later cancel supersedes it.</summary>
     Cancel = 1,
 
-    /// <summary>It also pauses or resumes a schedule, which a later put may keep. Only a cancel supersedes it.</summary>
+    /// <summary>It pauses or resumes a schedule, which a later put may keep. Only a cancel supersedes it.</summary>
     Pause = 2,
 }

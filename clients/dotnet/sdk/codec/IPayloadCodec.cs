@@ -27,8 +27,8 @@ public interface IPayloadCodec
 
     /// <summary>
     /// Returns a keyed hash of at least 16 bytes, such as an HMAC, by which the cluster recognizes a repeated value. It
-    /// must not change when encryption keys rotate, unless the data starts with the byte 1. That marks a schedule, which
-    /// is encrypted again only if its hash changes.
+    /// must not change when encryption keys rotate, unless the data starts with the byte 1. That marks a schedule,
+    /// which is encrypted again only if its hash changes.
     /// </summary>
     /// <param name="data">The bytes to hash.</param>
     /// <param name="key">The job's fairness key; empty if it has none.</param>
