@@ -21,7 +21,7 @@ internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
     private const int Children = 5;
     private const string ImmediateMark = "-immediate";
 
-    // The size of an approval's payload, signal, step value and result. Every hundredth is close to the limit.
+    // The size of an approval's payload, signal and step value. Every hundredth is close to the limit.
     private const int UsualPadding = 5_000;
     private const int LargePadding = 250_000;
     private const int GroupsPerLargeApproval = 100;
@@ -122,10 +122,9 @@ internal sealed class JobGroup(long number, long plannedUs, TimeSpan maxDelay)
         Stages =
         [
             new Stage((int)SoakClient.FinishTimeout.TotalMilliseconds) { AwaitsSignal = true },
-            new Stage((int)maxDelay.TotalMilliseconds / 2) { Sleeps = true },
+            new Stage(Ms: 1_000) { Sleeps = true },
             new Stage(Ms: 0) { ValuePadding = Padding },
         ],
         Padding = new string('x', Padding),
-        ResultPadding = Padding,
     };
 }

@@ -4,12 +4,15 @@ using System.Text.Json.Serialization;
 using Npgsql;
 using Sched.Hosting;
 using Sched.Sdk;
+using Sched.Tests.BlackBox;
 
 namespace Sched.Tests.ConformanceDriver;
 
 internal sealed record Behavior(string Outcome, int Ms, bool Saves = false, int Skips = 0, bool Catches = false);
 
-internal sealed record Stage(int Ms, Scripted[]? Children = null, string[]? Targets = null);
+internal sealed record Stage(
+    int Ms, Scripted[]? Children = null, string[]? Targets = null, bool AwaitsSignal = false, bool Sleeps = false,
+    int ValuePadding = 0);
 
 /// <summary>A script. It is written as it was read, so that all drivers submit the same children.</summary>
 [Job("scripted")]
@@ -99,14 +102,26 @@ internal sealed class ScriptedHandler : IJob<Scripted, string>
                 : await job.RunChildrenAsync<Scripted, string>(name, children, options);
         }
 
-        return [await job.StepAsync(name, async () =>
+        if (stage.AwaitsSignal)
+        {
+            return [$"{PaddedNumber.Parse(await job.WaitForSignalAsync<string>(name, duration))}"];
+        }
+
+        if (stage.Sleeps)
+        {
+            await job.SleepAsync(name, duration);
+            return ["0"];
+        }
+
+        var value = await job.StepAsync(name, async () =>
         {
             Console.WriteLine($"ran {job.FencingToken}");
             await (stage.Targets is { } jobs
                 ? job.WaitForAsync(WaitTargets.ForJobs(jobs), duration)
                 : WaitAsync(stage.Ms));
-            return $"{job.FencingToken}";
-        })];
+            return PaddedNumber.Format(job.FencingToken, stage.ValuePadding);
+        });
+        return [$"{PaddedNumber.Parse(value)}"];
     }
 
     private static Task WaitAsync(int ms)

@@ -63,20 +63,35 @@ function report(job, reply, values) {
   return { ...reply, value: values.filter(Number.isInteger).reduce((sum, each) => sum + each, 0) };
 }
 
+const pad = (number, padding) =>
+  padding ? `${number}:${padding}:${String.fromCharCode(97 + Number(number % 26n)).repeat(padding)}` : `${number}`;
+
+// Returns the number of a padded text, or -1 if the text is damaged.
+function unpad(text) {
+  const [number, padding = 0] = text.split(":");
+  return text === pad(BigInt(number), Number(padding)) ? number : "-1";
+}
+
 // Returns the step's value, or the children's results.
-async function runStage(job, name, { ms, children, targets }, catches) {
+async function runStage(job, name, { ms, children, targets, awaitsSignal, sleeps, valuePadding }, catches) {
   if (children) {
     const group = [name, definitions.scripted, children, { queue: "plain", ...(ms > 0 && { delay: `${ms}ms` }) }];
     if (!catches) return job.runChildren(...group);
     return (await job.runChildrenWithOutcomes(...group)).map((each) => (each.succeeded ? each.result() : "0"));
   }
 
+  if (awaitsSignal) return [unpad((await job.waitForSignal(name, { timeout: `${ms}ms` })) ?? "0")];
+  if (sleeps) {
+    await job.sleep(name, `${ms}ms`);
+    return ["0"];
+  }
+
   const step = async () => {
     console.log(`ran ${job.fencingToken}`);
     await (targets ? job.waitFor({ jobs: targets, timeout: `${ms}ms` }) : setTimeout(ms));
-    return `${job.fencingToken}`;
+    return pad(job.fencingToken, valuePadding);
   };
-  return [await job.step(name, step)];
+  return [unpad(await job.step(name, step))];
 }
 
 async function runScript({ behaviors, stages = [] }, job) {

@@ -332,6 +332,16 @@ def tick() -> Reply:
     return begin(0)
 
 
+def pad(number, padding):
+    return f"{number}:{padding}:{chr(ord('a') + number % 26) * padding}" if padding else str(number)
+
+
+def unpad(text):
+    """Returns the number of a padded text, or -1 if the text is damaged."""
+    number, padding, *_ = f"{text}:0".split(":")
+    return number if text == pad(int(number), int(padding)) else "-1"
+
+
 def run_stage(job, name, stage, catches):
     """Returns the step's value, or the children's results."""
     if "children" in stage:
@@ -341,15 +351,21 @@ def run_stage(job, name, stage, catches):
             return job.run_children(name, children)
         return [each.result() if each.succeeded else "0" for each in job.run_children_with_outcomes(name, children)]
 
+    if stage.get("awaitsSignal"):
+        return [unpad(job.wait_for_signal(name, timeout=stage["ms"] / 1000) or "0")]
+    if stage.get("sleeps"):
+        job.sleep(name, stage["ms"] / 1000)
+        return ["0"]
+
     def step():
         write(f"ran {job.fencing_token}")
         if "targets" in stage:
             job.wait_for(stage["targets"], timeout=stage["ms"] / 1000)
         else:
             time.sleep(stage["ms"] / 1000)
-        return str(job.fencing_token)
+        return pad(job.fencing_token, stage.get("valuePadding", 0))
 
-    return [job.step(name, step)]
+    return [unpad(job.step(name, step))]
 
 
 @sched.job(queue=CLIENT)
