@@ -5,6 +5,9 @@ namespace Sched.Leader;
 /// <summary>Limits and dependencies of the leader runtime.</summary>
 public sealed record LeaderOptions
 {
+    /// <summary>The longest time for which the engine's clock stands still while nothing is due.</summary>
+    public const long IdleAdvanceIntervalMs = 60_000;
+
     public const long DefaultMaxQueuedSubmitBytes = 256L * 1024 * 1024;
 
     public static readonly TimeSpan ProductionAckDelay = TimeSpan.FromMilliseconds(20);

@@ -1,4 +1,5 @@
 using Sched.Engine;
+using Sched.Leader;
 
 namespace Sched.Testing;
 
@@ -10,6 +11,7 @@ internal static class IdleDetector
     /// <param name="waiting">The number of handlers waiting for the clock to advance.</param>
     public static bool HoldsFor(JobEngine engine, long nowMs, int waiting) =>
         engine.DueRunQueries.NextDueMs > nowMs
+        && (engine.IsPaused || engine.Clock.NowMs + LeaderOptions.IdleAdvanceIntervalMs > nowMs)
         && engine.Sessions.LeasedCount == waiting
         && engine.History.ListPendingFollowUps(1).Count == 0
         && engine.SchedulePlanning.ListUnplanned(1, except: null, unarmedOnly: false, maxBytes: 1).Count == 0

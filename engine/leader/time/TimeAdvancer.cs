@@ -11,7 +11,6 @@ namespace Sched.Leader;
 internal sealed class TimeAdvancer : ILeaderComponent, ICommandSource, IDisposable
 {
     private const long NeverMs = long.MaxValue;
-    private const long IdleAdvanceIntervalMs = 60_000;
 
     // The maximum number of AdvanceTime commands in flight. A burst of due jobs takes many of them, and each waits for
     // a disk write, so they are pipelined.
@@ -40,7 +39,7 @@ internal sealed class TimeAdvancer : ILeaderComponent, ICommandSource, IDisposab
     {
         _inFlightEntries.Clear();
         _wasLastAdvancePartial = false;
-        _nextAdvanceMs = Math.Min(start.NextDueMs, start.ClockMs + IdleAdvanceIntervalMs);
+        _nextAdvanceMs = Math.Min(start.NextDueMs, start.ClockMs + LeaderOptions.IdleAdvanceIntervalMs);
         _timerDueMs = NeverMs;
         ScheduleNextAdvance();
     }
@@ -63,7 +62,7 @@ internal sealed class TimeAdvancer : ILeaderComponent, ICommandSource, IDisposab
 
     public void OnApplied(AppliedEntry applied)
     {
-        _nextAdvanceMs = Math.Min(applied.NextDueMs, applied.ClockMs + IdleAdvanceIntervalMs);
+        _nextAdvanceMs = Math.Min(applied.NextDueMs, applied.ClockMs + LeaderOptions.IdleAdvanceIntervalMs);
         if (applied.ProposerContext is PendingEntry { HasTimeAdvance: true } entry)
         {
             // If the engine hit its per-entry work limit before processing everything that is due, advance time again
