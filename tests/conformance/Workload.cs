@@ -4,7 +4,6 @@ using System.Text.Json.Serialization;
 using Npgsql;
 using Sched.Hosting;
 using Sched.Sdk;
-using Sched.Tests.BlackBox;
 
 namespace Sched.Tests.ConformanceDriver;
 
@@ -104,7 +103,7 @@ internal sealed class ScriptedHandler : IJob<Scripted, string>
 
         if (stage.AwaitsSignal)
         {
-            return [$"{PaddedNumber.Parse(await job.WaitForSignalAsync<string>(name, duration))}"];
+            return [Unpad(await job.WaitForSignalAsync<string>(name, duration) ?? "0")];
         }
 
         if (stage.Sleeps)
@@ -119,9 +118,20 @@ internal sealed class ScriptedHandler : IJob<Scripted, string>
             await (stage.Targets is { } jobs
                 ? job.WaitForAsync(WaitTargets.ForJobs(jobs), duration)
                 : WaitAsync(stage.Ms));
-            return PaddedNumber.Format(job.FencingToken, stage.ValuePadding);
+            return Pad(job.FencingToken, stage.ValuePadding);
         });
-        return [$"{PaddedNumber.Parse(value)}"];
+        return [Unpad(value)];
+    }
+
+    private static string Pad(long number, long padding) =>
+        padding == 0 ? $"{number}" : $"{number}:{padding}:{new string((char)('a' + (number % 26)), (int)padding)}";
+
+    // Returns the number of a padded text, or -1 if the text is damaged.
+    private static string Unpad(string text)
+    {
+        var parts = Array.ConvertAll(
+            $"{text}:0".Split(':')[..2], static part => long.Parse(part, CultureInfo.InvariantCulture));
+        return text == Pad(parts[0], parts[1]) ? $"{parts[0]}" : "-1";
     }
 
     private static Task WaitAsync(int ms)
