@@ -29,8 +29,8 @@ internal sealed class HandlerRecorder(History history, WorkerProcess worker)
             case ["ran", var token]:
                 StageOf(token).HasRun = true;
                 break;
-            case ["returned", var token, .. var values]:
-                StageOf(token).Values = Array.ConvertAll(values, NumberOf);
+            case ["returned", var token, var at, .. var values]:
+                (StageOf(token).Values, StageOf(token).End) = (Array.ConvertAll(values, NumberOf), TimeOf(at));
                 break;
             case ["child-failed", var token]:
                 StageOf(token).HasFailedChild = true;

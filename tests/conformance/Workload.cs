@@ -84,7 +84,7 @@ internal sealed class ScriptedHandler : IJob<Scripted, string>
             {
                 Console.WriteLine($"stage {token} {Now}");
                 var values = await RunStageAsync(job, $"s{index}", stage, behavior.Catches);
-                Console.WriteLine(string.Join(' ', ["returned", token, .. values]));
+                Console.WriteLine(string.Join(' ', ["returned", token, Now, .. values]));
             }
         }
     }

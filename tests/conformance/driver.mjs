@@ -125,7 +125,8 @@ async function runScript({ behaviors, stages = [] }, job) {
     await (behaviors.some((each) => each.saves) ? job.step("cursor", runWithCursor) : setTimeout(behavior.ms));
     for (const [index, stage] of stages.slice(0, stages.length - (behavior.skips ?? 0)).entries()) {
       console.log(`stage ${token} ${Date.now()}`);
-      console.log(["returned", token, ...(await runStage(job, `s${index}`, stage, behavior.catches))].join(" "));
+      const values = await runStage(job, `s${index}`, stage, behavior.catches);
+      console.log(["returned", token, Date.now(), ...values].join(" "));
     }
 
     throwUnlessSuccess();

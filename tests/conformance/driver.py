@@ -402,7 +402,8 @@ def scripted(behaviors: list[dict], stages: list[dict] | None = None) -> str:
             time.sleep(behavior["ms"] / 1000)
         for index, stage in enumerate(stages[: len(stages) - behavior.get("skips", 0)] if stages else []):
             write(f"stage {token} {time.time() * 1000}")
-            write(" ".join(["returned", token, *run_stage(job, f"s{index}", stage, behavior.get("catches"))]))
+            values = run_stage(job, f"s{index}", stage, behavior.get("catches"))
+            write(" ".join(["returned", token, str(time.time() * 1000), *values]))
         raise_unless_success()
         outcome = "Success"
         return token
