@@ -47,7 +47,7 @@ internal sealed class MulticallEndpoint(
         http.Features.Set(new MulticallBarrier());
         Call[] calls = [.. request.Calls.Select((item, index) => Resolve(index, item, http, caller.Principal))];
         using var held = new MemoryReservation();
-        await memory.ReserveParsedAsync(http, held, calls.Sum(static call => call.MemoryBytes));
+        await ReserveAsync(http, held, calls);
 
         using var results = new MulticallResults(
             calls.Length, (reservation, bytes) => memory.ReserveForUnread(http, reservation, bytes), time);
@@ -71,6 +71,21 @@ internal sealed class MulticallEndpoint(
         {
             // The web server reuses the request's context, which the calls read.
             await running;
+        }
+    }
+
+    // A rejection keeps its seats while it is held back, so that a flood waits in its namespace's queue. Otherwise the
+    // node would spend its time on resolving and rejecting calls.
+    private async ValueTask ReserveAsync(HttpContext http, MemoryReservation held, Call[] calls)
+    {
+        try
+        {
+            await memory.ReserveParsedAsync(http, held, calls.Sum(static call => call.MemoryBytes));
+        }
+        catch (RpcException)
+        {
+            await seats.DelayAsync(http);
+            throw;
         }
     }
 
