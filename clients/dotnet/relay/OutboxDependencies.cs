@@ -29,12 +29,15 @@ internal static class OutboxDependencies
             var inside = page.Where(each => IsDependency(each.Position, each.Id, each.OrderHash));
             row.Predecessors = [.. row.Predecessors, .. inside.Select(static each => each.Position)];
             var dependencies = outside.FindAll(each => IsDependency(each.Position, each.Id, each.OrderHash));
+
+            // A repeated submission must not keep signals from the job that has the ID.
+            dependencies.RemoveAll(each => row.IsSignal && each.IsIdInUse && names.Contains(each.Id));
             if (dependencies.Count > 0)
             {
                 held.Add(row.Position);
             }
 
-            if (dependencies.Find(static each => each.IsRejected) is { } rejected)
+            if (dependencies.Find(static each => each.Rejection is not null) is { } rejected)
             {
                 await table.BlockDependentAsync(row, rejected.Position, cancellationToken);
             }

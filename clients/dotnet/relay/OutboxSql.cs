@@ -444,7 +444,7 @@ public sealed record OutboxSql
 
     /// <summary>
     /// Returns a query for the rows that precede a page or lie in its gaps, and have one of some IDs or order hashes.
-    /// It returns each row's position, ID and order hash, and 1 if the row was rejected.
+    /// It returns each row's position, ID and order hash, and why it was rejected.
     /// </summary>
     /// <param name="rows">The number of the page's rows, whose positions are in ascending order.</param>
     /// <param name="names">The number of IDs and order hashes: the parameters <c>@name0</c> and so on.</param>
@@ -452,7 +452,7 @@ public sealed record OutboxSql
     {
         var list = List("name", names);
         return $"""
-            SELECT position, id, order_hash, CASE WHEN rejected IS NULL THEN 0 ELSE 1 END
+            SELECT position, id, order_hash, rejected
             FROM sched_outbox {ReadAllHint}
             WHERE position < @position{rows - 1} AND position NOT IN ({List("position", rows)}) AND {IsOwn}
             AND (id IN ({list}) OR order_hash IN ({list}))

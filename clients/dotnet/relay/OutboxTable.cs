@@ -50,7 +50,12 @@ public sealed record NewOutboxRow(
 public sealed record OutboxKeyRow(long Position, string Id, bool IsCancel, bool IsStuck);
 
 /// <summary>A row that may create a dependency of a later row's job.</summary>
-public sealed record OutboxDependency(long Position, string Id, string? OrderHash, bool IsRejected);
+/// <param name="Rejection">The cluster's reason and message, if it has rejected the row.</param>
+public sealed record OutboxDependency(long Position, string Id, string? OrderHash, string? Rejection)
+{
+    /// <summary>Whether the cluster already has a job with this row's ID.</summary>
+    public bool IsIdInUse => Rejection?.StartsWith(ErrorReasons.JobIdReused, StringComparison.Ordinal) == true;
+}
 
 /// <summary>The location of the outbox table, as resolved by a database connection.</summary>
 /// <param name="Server">The server name, as specified by the connection.</param>
@@ -193,7 +198,7 @@ public sealed class OutboxTable(
                 [Namespace, .. PositionsOf(page), .. List("name", some)]);
             dependencies.AddRange(rows.Select(
                 static row =>
-                    new OutboxDependency(Number(row[0]), (string)row[1], row[2] as string, Number(row[3]) > 0)));
+                    new OutboxDependency(Number(row[0]), (string)row[1], row[2] as string, row[3] as string)));
         }
 
         return dependencies;

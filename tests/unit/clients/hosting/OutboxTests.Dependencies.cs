@@ -154,6 +154,29 @@ public sealed partial class OutboxTests
     }
 
     [Theory]
+    [InlineData(ErrorReasons.JobIdReused, 1)]
+    [InlineData(ErrorReasons.QueueNotFound, 0)]
+    public void A_signal_passes_a_rejected_row_only_if_its_job_exists(string reason, int expected)
+    {
+        using var shop = Start();
+        var signals = 0;
+        Place(shop, 1, new() { Id = "a", Delay = TimeSpan.FromHours(1) });
+        Commit(shop, static jobs => jobs.Signal("a", "ok", 1));
+        shop.Cluster.Serve = call =>
+        {
+            signals += call.Request<object>() is V1.SignalJobRequest
+                ? 1
+                : throw FakeCluster.Error(StatusCode.FailedPrecondition, reason);
+            return new V1.SignalJobResponse();
+        };
+
+        Relay(shop);
+        Relay(shop);
+
+        Assert.Equal((expected, 2 - expected), (signals, Count("sched_outbox")));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_dependent_of_a_batch_or_of_its_job_is_sent_after_the_batch_is_closed(bool waitsForJob)
