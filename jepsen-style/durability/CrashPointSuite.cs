@@ -77,12 +77,14 @@ internal sealed class CrashPointSuite(string schedd)
     }
 
     // Picks the crash states to test. The last step of each kind is picked first, because the node has stored the most
-    // data by then. The remaining states are picked at random.
+    // data by then. The remaining states are picked at random. Many steps leave the same files, which are tested once.
     private IEnumerable<StepState> Choose(int seed, int rounds)
     {
         var random = new Random(seed);
         var last = _states.GroupBy(static state => state.Kind).Select(static same => same.Last()).ToHashSet();
-        return _states.OrderByDescending(last.Contains).ThenBy(_ => random.Next()).Take(rounds);
+        return _states.OrderByDescending(last.Contains).ThenBy(_ => random.Next())
+            .DistinctBy(static state => (state.Act, state.Acknowledged, DirectoryDigest.Compute(state.Directory)))
+            .Take(rounds);
     }
 
     // A first start precedes the fixture's tokens and objects, so it has its own node.
