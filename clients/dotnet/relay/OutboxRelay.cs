@@ -9,6 +9,9 @@ namespace Sched.Sdk.Relay;
 /// </summary>
 public sealed partial class OutboxRelay(OutboxDatabase database, SchedClient client, ILogger log)
 {
+    private const string RepeatHint =
+        "The outbox turns a delay or a start deadline into a due time, so pass a fixed due time to repeat such a job.";
+
     // The initial polling interval after a job is added. The relay is notified of the insert but not the commit, so it
     // polls for the commit with exponential backoff.
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(10);
@@ -218,8 +221,9 @@ public sealed partial class OutboxRelay(OutboxDatabase database, SchedClient cli
 
             if (IsFinal(error))
             {
-                Log.Rejected(log, row.Id, error.Message);
-                await table.RejectAsync(row, $"{error.Reason}: {error.Message}", cancellationToken);
+                var why = error.Reason == ErrorReasons.JobIdReused ? $"{error.Message} {RepeatHint}" : error.Message;
+                Log.Rejected(log, row.Id, why);
+                await table.RejectAsync(row, $"{error.Reason}: {why}", cancellationToken);
             }
 
             if (error is null)
@@ -313,9 +317,10 @@ public sealed partial class OutboxRelay(OutboxDatabase database, SchedClient cli
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Error,
-            "The cluster rejected outbox job '{Id}': {Why} The job stays in the table sched_outbox. Unless it reuses "
-            + "an ID or a batch name, it is submitted again when a relay next starts. It can block its batch, "
-            + "its dependents, or its fairness key in an ordered queue. To discard it, delete all rows with this ID.")]
+            "The cluster rejected the outbox operation '{Id}': {Why} It stays in the table sched_outbox, unless a "
+            + "later operation supersedes it. If it reuses no ID or batch name, it is sent again when a relay next "
+            + "starts. A job can block its batch, its dependents, or its fairness key in an ordered queue. To discard "
+            + "the operation, delete all rows with this ID.")]
         public static partial void Rejected(ILogger logger, string id, string why);
 
         [LoggerMessage(2, LogLevel.Warning,

@@ -250,6 +250,7 @@ public sealed partial class OutboxTests : IDisposable
         using var next = Start();
         Assert.Equal(0, Relay(next));
         Assert.Equal(HealthStatus.Degraded, Health(next).Status);
+        Assert.Equal(1, Count("sched_outbox WHERE rejected LIKE '%pass a fixed due time%'"));
     }
 
     [Theory]
