@@ -22,6 +22,9 @@ internal sealed class DiskErrorSuite(string schedd)
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
+    // How long the node may take to reach the failing call. That can include its start on overloaded cores.
+    private static readonly TimeSpan StrikeTimeout = TimeSpan.FromMinutes(2);
+
     // How long the node is observed after the fault is enabled: long enough for a checkpoint and several heartbeats,
     // and for a failing node to exit.
     private static readonly TimeSpan Watched = TimeSpan.FromSeconds(2);
@@ -71,7 +74,7 @@ internal sealed class DiskErrorSuite(string schedd)
         using var client = cluster.NewClient();
 
         await BringAboutAsync(plan, traffic, client, victim, shim);
-        var hasStruck = await Eventually.HoldsAsync(() => shim.HasStruck, Timeout);
+        var hasStruck = await Eventually.HoldsAsync(() => shim.HasStruck, StrikeTimeout);
         var how = hasStruck ? await WatchAsync(client, victim, shim) : $"nothing touched '{plan.Place}'";
         var isWell = victim.HasExited ? HasSaidWhy(victim, plan)
             : !hasStruck || (how == WentOn && plan.Fault != DiskFault.SyncFails);
