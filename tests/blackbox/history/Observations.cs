@@ -9,12 +9,14 @@ internal sealed class Observations
     private readonly Dictionary<string, ScheduleHistory> _schedules = [];
     private readonly ILookup<(string Predecessor, string Role), JobHistory> _followUps;
     private readonly Call[] _levels;
+    private readonly ILookup<string?, Call> _batchCalls;
 
     public Observations(History history)
     {
         History = history;
         Clocks = new WrongClocks(history.Faults);
         _levels = [.. history.Calls.Where(static call => call.Response is Cluster)];
+        _batchCalls = history.Calls.ToLookup(static call => BatchNameOf(call.Request));
         history.Calls.ForEach(Add);
         Writes = [.. history.Transactions.SelectMany(static transaction =>
             Enumerable.Range(0, transaction.Steps.Length).Select(index => new OutboxWrite(transaction, index)))];
@@ -72,13 +74,16 @@ internal sealed class Observations
     public IEnumerable<(T Request, Call Call)> CallsOf<T>() =>
         History.Calls.Where(static call => call.Request is T).Select(static call => ((T)call.Request, call));
 
+    /// <summary>The calls with this type of request that read, close, cancel or accept a batch.</summary>
+    public IEnumerable<Call> CallsOn<T>(string batch) => _batchCalls[batch].Where(static call => call.Request is T);
+
     /// <summary>The last read that found a batch.</summary>
-    public Batch? BatchOf(string name) => (Batch?)CallsOf<GetBatchRequest>()
-        .LastOrDefault(each => each.Request.Name == name && each.Call.Response is not null).Call?.Response;
+    public Batch? BatchOf(string name) =>
+        (Batch?)CallsOn<GetBatchRequest>(name).LastOrDefault(static call => call.Response is not null)?.Response;
 
-    public bool MayBeCancelled(string batch) => CallsOf<CancelBatchRequest>().Any(each => each.Request.Name == batch);
+    public bool MayBeCancelled(string batch) => CallsOn<CancelBatchRequest>(batch).Any();
 
-    public bool MayBeAccepted(string batch) => CallsOf<AcceptBatchRequest>().Any(each => each.Request.Name == batch);
+    public bool MayBeAccepted(string batch) => CallsOn<AcceptBatchRequest>(batch).Any();
 
     /// <summary>Whether the latest read of the cluster's feature level before this time, if any, was below 2.</summary>
     public bool MayBeAtLevelOne(DateTimeOffset time) => MayBeBelowLevel(2, time);
@@ -97,6 +102,15 @@ internal sealed class Observations
     public bool WasLeasedAfter(DateTimeOffset time, JobHistory job, long token) => token >= FirstTokenAfter(time)
         || job.Reads.Exists(read => read.Start > time && JobHistory.FoundBy(read) is { } found
             && job.ShowsLastToken(found) && JobHistory.LastTokenOf(found) < token);
+
+    private static string? BatchNameOf(object request) => request switch
+    {
+        GetBatchRequest get => get.Name,
+        CloseBatchRequest close => close.Name,
+        CancelBatchRequest cancel => cancel.Name,
+        AcceptBatchRequest accept => accept.Name,
+        _ => null,
+    };
 
     // Feature level 1 treats every move as forced.
     private void AddChange(JobHistory job, JobChange change) => job.Changes.Add(change.Kind != ChangeKind.Move

@@ -56,11 +56,10 @@ internal static class FollowUpRules
         {
             JobHistory[] members = [.. seen.Members[name]];
             var isComplete = !seen.MayBeCancelled(name) && !members.Any(static job => job.IsUnfinished)
-                && seen.CallsOf<CloseBatchRequest>()
-                    .Any(each => each.Request.Name == name && each.Call.Response is not null);
+                && seen.CallsOn<CloseBatchRequest>(name).Any(static call => call.Response is not null);
             var hasSucceeded = members.All(static job => job.Final!.State == JobState.Succeeded);
-            var isAccepted = seen.CallsOf<AcceptBatchRequest>()
-                .Any(each => each.Request.Name == name && each.Call.Response is Batch { Accepted: true });
+            var isAccepted = seen.CallsOn<AcceptBatchRequest>(name)
+                .Any(static call => call.Response is Batch { Accepted: true });
             yield return new(name, Labels.OnBatchFinish, isComplete, 1, members);
             yield return new(name, Labels.OnBatchSuccess, isComplete && (hasSucceeded || isAccepted), 1, members);
         }
