@@ -54,7 +54,8 @@ export class Batch {
 
   /** Waits until the batch is done or cancelled. */
   async wait(options: WaitOptions = {}): Promise<BatchInfo> {
-    return infoOf(await waitUntil(this.#transport, this.#path, isFinal, options, this.#readyJobsPath));
+    const subject = `Batch '${this.name}'`;
+    return infoOf(await waitUntil(this.#transport, subject, this.#path, isFinal, options, this.#readyJobsPath));
   }
 
   /** Yields the current state and then its changes, until the batch is done or cancelled. */

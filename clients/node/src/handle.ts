@@ -231,7 +231,7 @@ export class JobHandle<Result = unknown> {
   }
 
   #waitUntilFinal(options: WaitOptions): Promise<WireJob> {
-    return waitUntil<WireJob>(this.#transport, jobPath(this.id), isFinal, options);
+    return waitUntil<WireJob>(this.#transport, `Job '${this.id}'`, jobPath(this.id), isFinal, options);
   }
 
   async #update(job: WireJob): Promise<JobInfo> {

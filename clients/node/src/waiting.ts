@@ -13,10 +13,11 @@ const waitOptions = fields({ signal: abortSignal, timeout: between("0s", "24d") 
 
 /**
  * Long-polls a job or batch until it has finished. Outages do not end the wait; only the options do. A GET of
- * `jobsPath` returns the awaited jobs, for the deadlock detector.
+ * `jobsPath` returns the awaited jobs, for the deadlock detector. `subject` names the job or batch in an error.
  */
 export async function waitUntil<T>(
   transport: Transport,
+  subject: string,
   path: string,
   isFinal: (value: T) => boolean,
   options: unknown,
@@ -24,7 +25,8 @@ export async function waitUntil<T>(
 ): Promise<T> {
   const { signal: given, timeout } = waitOptions(options, "options");
   const expiry = new AbortController();
-  const expire = () => expiry.abort(new DOMException(`${path} has not finished within ${timeout} ms.`, "TimeoutError"));
+  const message = `${subject} has not finished within ${timeout} ms. The timeout does not cancel it.`;
+  const expire = () => expiry.abort(new DOMException(message, "TimeoutError"));
   const timer = timeout === undefined ? undefined : setTimeout(expire, timeout);
   const signal = timer ? AbortSignal.any(given ? [given, expiry.signal] : [expiry.signal]) : given;
   const request = { signal, waitMs: LONG_POLL_MS, deadline: Deadline.forRetries(Infinity) };

@@ -161,7 +161,8 @@ for (const timeout of [10, "10ms"] as const) {
 
     const waits = [handle.wait(options), handle.result(options), batch.wait(options), sched.wait(handle, { timeout })];
 
-    await Promise.all(waits.map((wait) => assert.rejects(wait, { name: "TimeoutError" })));
+    const message = new RegExp(`^(Job '${handle.id}'|Batch 'b') has not finished within 10 ms`);
+    await Promise.all(waits.map((wait) => assert.rejects(wait, { name: "TimeoutError", message })));
     await assert.rejects(handle.wait({ timeout: "1h", signal: AbortSignal.abort() }), { name: "AbortError" });
   });
 }

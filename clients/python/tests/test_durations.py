@@ -171,7 +171,7 @@ async def test_a_wait_ends_at_its_timeout(url: str, name: str, kind: type, timeo
 
     by_id = [functools.partial(each, handle.id) for each in (sched.wait, sched.result)]
     for wait in (handle.wait, handle.result, batch.wait, *by_id):
-        with pytest.raises(TimeoutError, match=r"0\.01 s"):
+        with pytest.raises(TimeoutError, match=rf"^(Job '{handle.id}'|Batch '{name}') has not finished within 0\.01 s"):
             await resolve(wait(timeout=timeout))
 
 

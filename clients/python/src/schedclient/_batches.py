@@ -33,6 +33,9 @@ class _Batch:
     async def _get(self) -> BatchInfo:
         return BatchInfo.from_json(await self._core.transport.call("GET", self._path))
 
+    async def _wait(self, timeout: Duration | None) -> BatchInfo:
+        return await self._core.wait(f"Batch '{self.name}'", self._path, BatchInfo.from_json, timeout)
+
     async def _change(self, verb: str) -> BatchInfo:
         return BatchInfo.from_json(await self._core.transport.call("POST", f"{self._path}:{verb}", {}))
 
@@ -63,7 +66,7 @@ class Batch(_Batch):
     def wait(self, timeout: Duration | None = None) -> BatchInfo:
         """Waits until the batch is done or cancelled. Raises TimeoutError after ``timeout``."""
         with waiting_for(self._ready_jobs_path):
-            return _io.block_on(self._core.wait(self._path, BatchInfo.from_json, timeout))
+            return _io.block_on(self._wait(timeout))
 
     def watch(self) -> Iterator[BatchInfo]:
         """Yields the batch's counts until it is done or cancelled."""
@@ -98,7 +101,7 @@ class AsyncBatch(_Batch):
     async def wait(self, timeout: Duration | None = None) -> BatchInfo:
         """Waits until the batch is done or cancelled. Raises TimeoutError after ``timeout``."""
         with waiting_for(self._ready_jobs_path):
-            return await _io.run(self._core.wait(self._path, BatchInfo.from_json, timeout))
+            return await _io.run(self._wait(timeout))
 
     def watch(self) -> AsyncIterator[BatchInfo]:
         """Yields the batch's counts until it is done or cancelled."""

@@ -201,8 +201,8 @@ class Core:
         response = await self.transport.call("POST", "/v1/unique-keys:cancel", body)
         return [job["id"] for job in response["results"][0]["cancelled"].get("jobs", ())]
 
-    async def wait(self, path: str, parse: Callable[[Json], Info], timeout: Duration | None) -> Info:
-        """Long-polls a job or batch until it has finished. Only the timeout limits retries."""
+    async def wait(self, subject: str, path: str, parse: Callable[[Json], Info], timeout: Duration | None) -> Info:
+        """Long-polls the job or batch that ``subject`` names until it has finished. Only the timeout limits retries."""
         poll = f"{path}?wait={LONG_POLL_SECONDS}s"
         seconds = None if timeout is None else to_seconds("timeout", timeout)
         failure: SchedError | None = None
@@ -220,7 +220,8 @@ class Core:
                         failure = error
                     await back_off(0)
         except TimeoutError:
-            raise TimeoutError(f"{path} has not finished within {seconds} s.") from failure
+            message = f"{subject} has not finished within {seconds} s. The timeout does not cancel it."
+            raise TimeoutError(message) from failure
 
     async def watch(self, path: str, parse: Callable[[Json], Info]) -> AsyncGenerator[Info, None]:
         """Streams a job or batch until it has finished, and reconnects after transient errors."""

@@ -70,7 +70,7 @@ class _Handle(Generic[R_co]):
         return self._parse(await self._core.read(self._path))
 
     async def _wait(self, timeout: Duration | None) -> JobInfo:
-        return await self._core.wait(self._path, self._parse, timeout)
+        return await self._core.wait(f"Job '{self.id}'", self._path, self._parse, timeout)
 
     def _watch(self) -> AsyncGenerator[JobInfo, None]:
         return self._core.watch(self._path, self._parse)
