@@ -68,10 +68,10 @@ BEGIN
             'Sched: the payload has %s bytes; the maximum is {max_payload}. Store the data elsewhere.', bytes);
     END IF;
 
-    -- 2 marks a put that pauses or resumes, which a later put must not supersede.
+    -- 2 marks a put, which a later put must not supersede.
     is_cancel := CASE
         WHEN kind IN ('cancel_by_unique_key', 'delete_schedule') THEN 1
-        WHEN kind = 'put_schedule' AND request ?| ARRAY['paused', 'resume'] THEN 2
+        WHEN kind = 'put_schedule' THEN 2
         ELSE 0 END;
     IF kind = 'submit' THEN
         PERFORM sched_outbox_name('type', request -> 'type');

@@ -9,6 +9,8 @@ public enum OutboxEffect
     /// <summary>It cancels a unique key's jobs or deletes a schedule. Only a later cancel supersedes it.</summary>
     Cancel = 1,
 
-    /// <summary>It pauses or resumes a schedule, which a later put may keep. Only a cancel supersedes it.</summary>
-    Pause = 2,
+    /// <summary>
+    /// It puts a schedule. Only a cancel supersedes it, because a later put may be rejected, or keep its pause.
+    /// </summary>
+    Put = 2,
 }

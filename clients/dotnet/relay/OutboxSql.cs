@@ -397,15 +397,15 @@ public sealed record OutboxSql
     };
 
     // The relay deletes a superseded row instead of sending it, even a rejected one. The cluster may have forgotten
-    // the later version by now, and would revive a cancelled job. A waiting cancel or pause is superseded only by a
-    // cancel, because a later set may be rejected and does not stop a running job, and a later put may keep the state.
+    // the later version by now, and would revive a cancelled job. A waiting cancel or put is superseded only by a
+    // cancel, because a later operation may be rejected, a set does not stop a running job, and a put keeps a pause.
     private string IsSuperseded => $"""
         (((is_cancel = 0 OR rejected IS NOT NULL) AND EXISTS (SELECT 1 FROM sched_outbox_versions latest {ReadHint}
             WHERE latest.key_hash = sched_outbox.key_hash AND latest.version > sched_outbox.version))
         OR (is_cancel <> 0 AND {HasOther("is_cancel = 1", ">")}))
         """;
 
-    // A row waits for its key's older cancels and pauses, which the cluster would ignore after a higher version.
+    // A row waits for its key's older cancels and puts, which the cluster would ignore after a higher version.
     private string IsReady => $"(rejected IS NULL AND NOT {HasOther("is_cancel <> 0", "<")} AND NOT {IsBlocked})";
 
     // A row is free again as soon as the rejected row that blocked it is deleted or retried.

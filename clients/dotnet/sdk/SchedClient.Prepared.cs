@@ -103,9 +103,6 @@ public sealed partial class SchedClient
     internal static bool CanBeDiscarded(PreparedOperation operation) => TryParse(operation) is V1.JobSpec job
         && Messages.ToUnique(job.Unique) is { OnConflict: UniqueConflict.Reject or UniqueConflict.ReturnExisting };
 
-    internal static bool PausesOrResumes(PreparedOperation operation) =>
-        TryParse(operation) is V1.PutSchedule put && (put.Resume || put.Schedule.Paused);
-
     internal static string? FindUniqueKey(PreparedOperation operation) => TryParse(operation) switch
     {
         V1.JobSpec job => job.Unique?.Key.OrNull(),

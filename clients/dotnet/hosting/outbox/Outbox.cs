@@ -78,7 +78,7 @@ internal sealed class Outbox(
 
         var prepared = SchedClient.PreparePutSchedule(schedule);
 
-        // The relay drops earlier operations on the schedule, so a condition would see the wrong state.
+        // The relay may drop earlier operations on the schedule, so a condition could see the wrong state.
         if (schedule.Etag.Length > 0)
         {
             throw new ArgumentException(
@@ -89,7 +89,7 @@ internal sealed class Outbox(
         OutboxTimesValidator.ValidateDue(schedule.Job, time.GetUtcNow());
         return new($"put-schedule {schedule.Name} {NewId()}", Protect(prepared), HashOf("schedule", schedule.Name))
         {
-            Effect = prepared.PausesOrResumes ? OutboxEffect.Pause : OutboxEffect.Set,
+            Effect = OutboxEffect.Put,
         };
     }
 

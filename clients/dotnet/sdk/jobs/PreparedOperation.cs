@@ -22,12 +22,6 @@ public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version 
     public bool CanBeDiscarded => SchedClient.CanBeDiscarded(this);
 
     /// <summary>
-    /// Whether the operation is a put that pauses or resumes its schedule. A later put may keep that state, and so
-    /// cannot stand in for it.
-    /// </summary>
-    public bool PausesOrResumes => SchedClient.PausesOrResumes(this);
-
-    /// <summary>
     /// The unique key of the operation's job, or the unique key that it cancels; otherwise null. Apply a key's
     /// operations one after the other, unless all of them have a version.
     /// </summary>

@@ -93,6 +93,23 @@ public sealed class RelayCommandTests(OneNode node, PostgreSqlServer server)
     }
 
     [Fact]
+    public async Task A_rejected_put_leaves_the_schedule_of_an_undelivered_put()
+    {
+        var database = await InstallAsync();
+        foreach (var cron in new[] { "7 * * * *", "8 * * * *", "61 * * * *" })
+        {
+            await database.AddAsync(
+                $$"""{"put_schedule": {"name": "{{_name}}", "cron": "{{cron}}", "job": {"type": "t"} } }""");
+        }
+
+        await RelayAsync(database);
+
+        using var client = new SchedClient(new() { Endpoints = [node.Endpoint] });
+        Assert.Equal("8 * * * *", (await client.Schedules.GetAsync(_name, Cancelled)).Proto.Spec.Cron);
+        MessageAssert.Has(Assert.Single(await database.QueryAsync("SELECT rejected FROM sched_outbox")), "61");
+    }
+
+    [Fact]
     public async Task A_rejected_or_late_row_is_reported_and_does_not_block_others()
     {
         var database = await InstallAsync();
