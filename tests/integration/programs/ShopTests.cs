@@ -45,7 +45,8 @@ public sealed class ShopTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task The_shop_starts_and_responds_without_a_node()
     {
-        using var shop = Start("http://127.0.0.1:1");
+        // The health check waits for the whole timeout.
+        using var shop = Start("http://127.0.0.1:1", "--Sched:Timeout", "00:00:01");
         using var client = new HttpClient { BaseAddress = await AddressOfAsync(shop) };
 
         Assert.Equal("Degraded", await client.GetStringAsync(Health, Cancelled));
@@ -53,7 +54,8 @@ public sealed class ShopTests(OneNode node) : IClassFixture<OneNode>
         Assert.Equal(0, (await shop.EndAsync()).ExitCode);
     }
 
-    private static RunningProgram Start(string endpoint) => ShopProgram.Start(["--Sched:Endpoints", endpoint]);
+    private static RunningProgram Start(string endpoint, params string[] arguments) =>
+        ShopProgram.Start(["--Sched:Endpoints", endpoint, .. arguments]);
 
     private static async Task<Uri> AddressOfAsync(RunningProgram shop) =>
         new(await shop.WaitForOutputAfterAsync("Now listening on: "));
