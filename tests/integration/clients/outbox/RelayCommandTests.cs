@@ -105,7 +105,8 @@ public sealed class RelayCommandTests(OneNode node, PostgreSqlServer server)
         await RelayAsync(database);
 
         using var client = new SchedClient(new() { Endpoints = [node.Endpoint] });
-        Assert.Equal("8 * * * *", (await client.Schedules.GetAsync(_name, Cancelled)).Proto.Spec.Cron);
+        var schedule = await client.Schedules.GetAsync(_name, Cancelled);
+        Assert.Equal("8 * * * *", Assert.Single(schedule.Proto.Spec.Times.Cron));
         MessageAssert.Has(Assert.Single(await database.QueryAsync("SELECT rejected FROM sched_outbox")), "61");
     }
 
