@@ -23,14 +23,11 @@ async function runTogether(t: TestContext, sched: Sched, count: number, result =
 describe("shared ack requests", { concurrency: true }, () => {
   it("jobs that finish together share one request while a poll is waiting", async (t) => {
     const [sizes, acked] = [[] as number[], deferred()];
-    let delivered = 0;
-    const url = await proxy(t, async ({ path, body, response, upstream, pass }) => {
+    const url = await proxy(t, ({ path, body, pass }) => {
       if (path.startsWith("/v1/leases") && !body.heartbeat) sizes.push(body.acks?.length);
-      if (!path.endsWith(":poll")) return pass();
-      if (delivered === 20) return acked.promise.then(pass);
-      const polled = (await json(await upstream())) as Json;
-      delivered += polled.jobs.length;
-      return response.end(JSON.stringify(polled));
+
+      // The worker does not hold the jobs of a stale response, and must be able to poll for them again.
+      return body.held_leases?.length === 20 ? acked.promise.then(pass) : pass();
     });
     const { sched } = await connect({ endpoints: [url] });
     const job = sched.job("t", {}, () => {});

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { describe, it } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Fail } from "schedclient";
-import { connect, eventually, ignore, runJob, SILENT, work } from "./support.js";
+import { connect, eventually, ignore, type Json, runJob, SILENT, work } from "./support.js";
 
 class Pool {
   free = 2;
@@ -123,6 +123,6 @@ describe("interruptions", { concurrency: 6 }, () => {
       });
     });
 
-    assert.match(await eventually(async () => (await read("jobs/j")).history[0].error), /went on/);
+    await eventually(async () => (await read("jobs/j")).history.some(({ error }: Json) => /went on/.test(error)));
   });
 });

@@ -2,11 +2,15 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { Sched } from "schedclient";
 import { eventually, freePort } from "./support.js";
 
 const TIME_LIMIT_MS = 420_000;
+
+// With all files at once, a request can take longer than a lease on a slow machine.
+const CONCURRENT_FILES = 3 * availableParallelism();
 
 if (!process.env.SCHEDD) throw new Error("Set SCHEDD to the path of schedd, or run 'make test-node'.");
 const address = `127.0.0.1:${await freePort()}`;
@@ -50,7 +54,7 @@ try {
   );
   const env = { ...process.env, SCHED_ENDPOINTS: `http://${address}` };
   const failures: string[] = [];
-  const tests = files.map(async (file) => {
+  const run = async (file: string) => {
     const test = spawn(process.execPath, ["--test-reporter=spec", file], { cwd, env, detached: true });
     const { pid } = test;
     if (pid) groups.add(pid);
@@ -60,8 +64,12 @@ try {
     const report = `${file} (exit code ${code})\n${(await Promise.all(output)).flat().join("")}`;
     if (code === 0) console.log(report);
     else failures.push(report);
+  };
+  const waiting = files.values();
+  const runners = Array.from({ length: CONCURRENT_FILES }, async () => {
+    for (const file of waiting) await run(file);
   });
-  await Promise.all(tests);
+  await Promise.all(runners);
 
   // Failures come last, where an excerpt of the output shows them.
   for (const report of failures) console.log(report);
