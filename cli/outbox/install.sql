@@ -68,8 +68,9 @@ BEGIN
             'Sched: the payload has %s bytes; the maximum is {max_payload}. Store the data elsewhere.', bytes);
     END IF;
 
-    -- 2 marks a put, which a later put must not supersede.
+    -- This decides which later operations supersede the row. The values are those of OutboxEffect.
     is_cancel := CASE
+        WHEN kind = 'delete_schedule' AND request ->> 'cancel_running' = 'true' THEN 3
         WHEN kind IN ('cancel_by_unique_key', 'delete_schedule') THEN 1
         WHEN kind = 'put_schedule' THEN 2
         ELSE 0 END;

@@ -13,4 +13,7 @@ public enum OutboxEffect
     /// It puts a schedule. Only a cancel supersedes it, because a later put may be rejected, or keep its pause.
     /// </summary>
     Put = 2,
+
+    /// <summary>It deletes a schedule and cancels its running jobs. Only another such delete supersedes it.</summary>
+    CancelRunning = 3,
 }

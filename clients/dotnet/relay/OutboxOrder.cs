@@ -9,8 +9,8 @@ internal sealed class OutboxOrder(SchedClient client, string space)
 {
     /// <summary>
     /// Splits a page into rounds, to be sent one after the other. A row comes in a later round than its
-    /// predecessors: the previous row of its ordered key, its dependencies, and earlier operations on its unique key.
-    /// Leaves out the rows that follow a row outside the page, and marks them if that row was rejected.
+    /// predecessors: the previous row of its ordered key, its dependencies, and earlier operations on its unique key or
+    /// schedule. Leaves out the rows that follow a row outside the page, and marks them if that row was rejected.
     /// </summary>
     /// <exception cref="SchedException">The cluster is unavailable.</exception>
     public async Task<IEnumerable<IEnumerable<OutboxRow>>> PlanRoundsAsync(
@@ -20,6 +20,7 @@ internal sealed class OutboxOrder(SchedClient client, string space)
         await OrderKeysAsync(table, page, held, cancellationToken);
         await OutboxDependencies.LinkAsync(table, page, space, held, cancellationToken);
         await OutboxUniqueKeys.LinkAsync(table, page, space, held, cancellationToken);
+        await OutboxPuts.LinkAsync(table, page, held, cancellationToken);
         var rounds = page.ToDictionary(static row => row.Position, row => held.Contains(row.Position) ? null : (int?)0);
 
         // Predecessors come earlier in the page, so their rounds are final.

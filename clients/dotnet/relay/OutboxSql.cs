@@ -198,7 +198,7 @@ public sealed record OutboxSql
     public string Read => $"""
         {BeforeRead}
         SELECT {Limit.Before} position, id, operation, version, CASE WHEN {IsSuperseded} THEN 1 ELSE 0 END,
-            key_hash, queue, order_hash
+            key_hash, queue, order_hash, is_cancel
         FROM sched_outbox {Lock.Hint}
         WHERE {IsOwn} AND position > @after AND ({IsReady} OR {IsSuperseded})
         ORDER BY position {Limit.After} {Lock.Clause}
@@ -402,11 +402,12 @@ public sealed record OutboxSql
     private string IsSuperseded => $"""
         (((is_cancel = 0 OR rejected IS NOT NULL) AND EXISTS (SELECT 1 FROM sched_outbox_versions latest {ReadHint}
             WHERE latest.key_hash = sched_outbox.key_hash AND latest.version > sched_outbox.version))
-        OR (is_cancel <> 0 AND {HasOther("is_cancel = 1", ">")}))
+        OR (is_cancel IN (1, 2) AND {HasOther("is_cancel IN (1, 3)", ">")})
+        OR (is_cancel = 3 AND {HasOther("is_cancel = 3", ">")}))
         """;
 
-    // A row waits for its key's older cancels and puts, which the cluster would ignore after a higher version.
-    private string IsReady => $"(rejected IS NULL AND NOT {HasOther("is_cancel <> 0", "<")} AND NOT {IsBlocked})";
+    // A row waits for its key's older cancels, which the cluster would ignore after a higher version.
+    private string IsReady => $"(rejected IS NULL AND NOT {HasOther("is_cancel IN (1, 3)", "<")} AND NOT {IsBlocked})";
 
     // A row is free again as soon as the rejected row that blocked it is deleted or retried.
     private string IsBlocked => $"""

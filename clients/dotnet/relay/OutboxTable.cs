@@ -26,6 +26,8 @@ public sealed record OutboxRow(long Position, string Id, PreparedOperation Opera
     /// <summary>The positions of the rows in the same page that the cluster must accept first.</summary>
     public IReadOnlyList<long> Predecessors { get; set; } = [];
 
+    internal OutboxEffect Effect { get; init; }
+
     internal bool HasVersion => Operation.Version != 0;
 
     internal bool IsSignal => Queue is null && Id.StartsWith(OutboxSql.SignalIdPrefix, StringComparison.Ordinal);
@@ -157,6 +159,7 @@ public sealed class OutboxTable(
                 KeyHash = row[5] as string,
                 Queue = row[6] as string,
                 OrderHash = row[7] as string,
+                Effect = (OutboxEffect)Number(row[8]),
             });
 
     /// <summary>Runs <see cref="OutboxSql.ReadEarlier"/>. Omits the order hashes that have no such rows.</summary>

@@ -30,6 +30,26 @@ public abstract partial class OutboxTests
     }
 
     [Fact]
+    public async Task One_pass_sends_a_page_of_puts_of_one_schedule_in_order()
+    {
+        using var host = NewHost();
+        var daily = ScheduleTimes.Daily(new TimeOnly(8, 0), "UTC");
+        await RunInAsync(host, jobs =>
+        {
+            foreach (var number in Enumerable.Range(1, 300))
+            {
+                jobs.PutSchedule(_queue, daily, new Paid(number), number == 255 ? new() { Paused = true } : null);
+            }
+        });
+
+        Assert.Equal((256, 44), (await RelayAsync(host), await RelayAsync(host)));
+
+        var schedule = await host.Services.GetRequiredService<SchedClient>().Schedules.GetAsync(_queue, Cancelled);
+        Assert.Equal(V1.ScheduleState.Paused, schedule.Proto.State);
+        Assert.Contains("300", schedule.Proto.Spec.Job.Payload.ToStringUtf8(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_last_operation_on_a_key_or_schedule_takes_effect()
     {
         using var host = NewHost();

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -108,6 +109,30 @@ public sealed class RelayCommandTests(OneNode node, PostgreSqlServer server)
         var schedule = await client.Schedules.GetAsync(_name, Cancelled);
         Assert.Equal("8 * * * *", Assert.Single(schedule.Proto.Spec.Times.Cron));
         MessageAssert.Has(Assert.Single(await database.QueryAsync("SELECT rejected FROM sched_outbox")), "61");
+    }
+
+    [Fact]
+    public async Task A_later_delete_keeps_the_cancel_of_a_running_job()
+    {
+        var database = await InstallAsync();
+        await database.AddAsync($$"""
+            {"put_schedule": {"name": "{{_name}}", "manual": true, "job": {"type": "t", "queue": "{{_name}}"} } }
+            """);
+        await RelayAsync(database);
+        await node.RunAsync("schedule", "trigger", _name);
+        using var http = new HttpClient();
+        using var poll = await http.PostAsJsonAsync(
+            $"{node.Endpoint}/v1/queues/{_name}:poll", new { wait = "30s" }, Cancelled);
+        var id = (string)(await poll.Content.ReadFromJsonAsync<JsonNode>(Cancelled))!["jobs"]![0]!["id"]!;
+
+        await database.AddAsync($$"""
+            [{"delete_schedule": {"names": ["{{_name}}"], "cancel_running": true} },
+            {"delete_schedule": {"names": ["{{_name}}"]} }]
+            """);
+        await RelayAsync(database);
+
+        using var client = new SchedClient(new() { Endpoints = [node.Endpoint] });
+        Assert.True((await client.GetAsync(id, Cancelled)).IsCancelling);
     }
 
     [Fact]
