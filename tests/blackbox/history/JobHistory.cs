@@ -68,6 +68,9 @@ internal sealed class JobHistory(string id)
     /// <summary>The job as requested, or else as the cluster created it.</summary>
     public JobSpec Spec => Submissions.FirstOrDefault()?.Spec ?? Write?.Step.Job ?? Final?.Spec ?? new JobSpec();
 
+    /// <summary>The first queue in which the job was seen. A read shows only the last one.</summary>
+    public string FirstQueue => this is { Submissions: [], Write: null, Runs: [var run, ..] } ? run.Queue : Spec.Queue;
+
     /// <summary>When a submission was first acknowledged; the maximum value if none was.</summary>
     public DateTimeOffset Accepted => Submissions.Where(static each => each.IsAccepted)
         .Select(static each => each.Call.End).DefaultIfEmpty(DateTimeOffset.MaxValue).Min();

@@ -41,7 +41,7 @@ internal static class ChangeRule
 
         var targets = job.Moves.Where(_ => !IsKeptInLine(job)).Select(static move => move.Queue);
         if (job.Runs.Select(static run => run.Queue).Append(job.Final.Spec.Queue)
-            .Except(targets.Append(job.Spec.Queue)).FirstOrDefault() is { } queue)
+            .Except(targets.Append(job.FirstQueue)).FirstOrDefault() is { } queue)
         {
             yield return $"The job {job.Id} was in the queue '{queue}', where no allowed move took it.";
         }
@@ -72,7 +72,7 @@ internal static class ChangeRule
         !job.HasFullHistory || job.AllTokens.Any(token => !seen.WasLeasedAfter(bulk.Confirmed, job, token));
 
     private static bool IsOrdered(JobHistory job) =>
-        job.Spec.Key.Length > 0 && Queues.OrderingOf(job.Spec.Queue) != Ordering.None;
+        job.Spec.Key.Length > 0 && Queues.OrderingOf(job.FirstQueue) != Ordering.None;
 
     private static bool IsKeptInLine(JobHistory job) =>
         IsOrdered(job) && !job.Moves.Any(static move => move.MayBeForced);

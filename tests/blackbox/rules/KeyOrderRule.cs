@@ -43,7 +43,7 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     private bool Precedes(JobHistory first, JobHistory second)
     {
         // A dependent joins the line only when it is released.
-        if (!KeepsPlace(first) || first.Spec.After is not null || MayPass(second))
+        if (!KeepsPlace(first) || first.Spec.After is not null || MayWaitOutside(first) || MayPass(second))
         {
             return false;
         }
@@ -69,6 +69,14 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
         return (isNoLater && WasSubmittedBefore(first, second))
             || (comparesDue && ReportedDueOf(first) < ReportedDueOf(second));
     }
+
+    // Whether the job can have waited for a job with its unique key that had saved state or children, and was not here.
+    private bool MayWaitOutside(JobHistory job) => job.Spec.Unique is { } unique && seen.Jobs.Any(older =>
+        older != job && older.Spec.Unique?.Key == unique.Key && !(older.Key == job.Key && StaysInQueue(older))
+        && older.Runs.Exists(run => (run.Stages.Count > 0 || run.AcceptedSaveSent is not null || run.ReceivedSave > 0)
+            && !job.Runs.Exists(own => own.Token < run.Token))
+        && !(older.Final?.State == JobState.Succeeded
+            && older.Runs.Exists(run => run.SuccessAccepted < JoinedAfter(job))));
 
     // A job loses its place by a forced move, by a reschedule before its first lease, and by finishing.
     private bool KeepsPlace(JobHistory job) => (Blocks(job) || !job.MayHaveBeenRevived) && !MayLeave(job)
