@@ -58,7 +58,9 @@ for (const location of ["", "/413", "/reset"]) {
   it(`a large schedule set pauses only undeclared schedules behind nginx${location}`, async (t) => {
     const url = NGINX + location;
     const { client, read } = await connect();
-    const states = async () => (await read("schedules")).schedules.map(({ state }: Json) => state).join();
+    const byName = (a: Json, b: Json) => a.name.localeCompare(b.name);
+    const list = async (): Promise<Json[]> => (await read("schedules")).schedules.sort(byName);
+    const states = async () => (await list()).map(({ state }) => state).join();
     const deploy = async (numbers: number[], expected: string[]) => {
       const sched = client({ endpoints: [url], name: "shop" });
       const job = sched.job<string>("t");
