@@ -48,6 +48,17 @@ async def eventually(read: Callable[[], Awaitable[T]], holds: Callable[[T], obje
     return value
 
 
+async def wait_for_follow_up(sched: AsyncSched, job_id: str) -> str:
+    """Returns the ID of a job's follow-up once it exists, which is a moment after the job has finished."""
+    follow_up = (await eventually(lambda: sched.get(job_id), lambda job: bool(job.followed_by))).followed_by
+    assert follow_up
+    await eventually(
+        lambda: asyncio.gather(sched.get(follow_up), return_exceptions=True),
+        lambda results: not isinstance(results[0], Exception),
+    )
+    return follow_up
+
+
 async def list_jobs(sched: AsyncSched, **query: str) -> list[dict[str, Any]]:
     jobs, token = [], ""
     while True:
