@@ -199,8 +199,7 @@ public sealed class JobMetadataTests(OneNode shared)
         await Eventually.HoldsAsync(
             async () => (await _api.GetAsync(id)).FollowedBy.Length > 0, "the job is followed");
         var next = (await _api.GetAsync(id)).FollowedBy;
-        await Eventually.HoldsAsync(
-            async () => await Record.ExceptionAsync(() => _api.GetAsync(next)) is null, "the follow-up is there");
+        await Eventually.HoldsAsync(() => shared.Node.HasAsync(next), "the follow-up is there");
         return await _api.GetAsync(next);
     }
 
