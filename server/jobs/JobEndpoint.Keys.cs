@@ -69,6 +69,7 @@ internal sealed partial class JobEndpoint
                 ns, request.UniqueKey, request.IncludeFinished, epoch, context)
                 ?? throw UniqueKeyNotHeld(request.UniqueKey).ToException();
             job.Revision = index;
+            await WaitForFollowUpAsync(job, context);
             return job;
         });
 

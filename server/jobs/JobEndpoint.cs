@@ -56,6 +56,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         var job = await _jobLookup.FindJobAsync(ns, request.Id, epoch, context)
             ?? throw ApiErrors.FromResultCode(ResultCode.JobNotFound, request.Id)!.ToException();
         job.Revision = index;
+        await WaitForFollowUpAsync(job, context);
         return job;
     }
 

@@ -38,7 +38,7 @@ export interface JobInfo {
   pauses: Pause[];
   /** Whether a limit in its key's override holds a ready job back. */
   heldByOverride: boolean;
-  /** The ID of a finished job's follow-up, which is submitted a moment after the job finishes. */
+  /** The ID of a finished job's follow-up. */
   followedBy: string | undefined;
   /** The raw state of a handler without steps, while the job can run again. */
   savedState: unknown;

@@ -48,24 +48,6 @@ async def eventually(read: Callable[[], Awaitable[T]], holds: Callable[[T], obje
     return value
 
 
-async def wait_for_follow_up(sched: AsyncSched, job_id: str) -> str:
-    """Returns the ID of a job's follow-up once it exists, which is a moment after the job has finished."""
-    follow_up = (await eventually(lambda: sched.get(job_id), lambda job: bool(job.followed_by))).followed_by
-    assert follow_up
-
-    async def exists() -> bool:
-        try:
-            await sched.get(follow_up)
-        except SchedError as error:
-            if error.reason != "JOB_NOT_FOUND":
-                raise
-            return False
-        return True
-
-    await eventually(exists, bool)
-    return follow_up
-
-
 async def list_jobs(sched: AsyncSched, **query: str) -> list[dict[str, Any]]:
     jobs, token = [], ""
     while True:

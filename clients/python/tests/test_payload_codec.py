@@ -10,7 +10,7 @@ import pytest
 
 from schedclient import AesGcmCodec, AsyncSched, CodecError, Fail, JobState, ResultError, current_job
 
-from .support import SOURCE, Proxy, eventually, wait_for_follow_up
+from .support import SOURCE, Proxy, eventually
 
 OLD, NEW, FINGERPRINT = os.urandom(32), os.urandom(32), os.urandom(32)
 SECRET = "anna@secret.example"
@@ -145,7 +145,8 @@ async def test_the_clients_errors_about_a_value_are_encoded_without_encode_error
         await eventually(unreadable.get, lambda job: "encoded" in job.wait_reason or SECRET in job.wait_reason)
         assert SECRET in (await (await store.submit()).wait()).error
         handle = await first.submit()
-        assert SECRET in (await sched.wait(await wait_for_follow_up(sched, handle.id))).error
+        done = await eventually(handle.get, lambda job: "followed_by" in job.raw)
+        assert SECRET in (await sched.wait(done.raw["followed_by"])).error
 
     assert "secret" not in f"{[each.body for each in proxy.requests]}"
 

@@ -15,8 +15,6 @@ import pytest
 from schedclient import AsyncSched, JobHandle, JobState, ResultError, Sched, current_job
 from schedclient._codec import ValueCodec, encode_request, parse_response, read_result
 
-from .support import wait_for_follow_up
-
 
 @dataclass
 class Price:
@@ -145,7 +143,7 @@ async def test_a_continuation_reads_its_predecessors_whole_result(sched: AsyncSc
             first = await batch.submit(quote.using(id="1", on_success=total.prepare()).prepare(count))
             await batch.close()
             await batch.wait()
-            assert await total.result(await wait_for_follow_up(sched, first.id)) == count
+            assert await total.result((await first.get()).followed_by or "") == count
         orphan = await (await total.using(max_attempts=1).submit()).wait()
 
     assert "ResultError" in orphan.error

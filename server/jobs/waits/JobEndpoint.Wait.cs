@@ -9,6 +9,9 @@ namespace Sched.Server.Jobs;
 /// <summary>The long polls and watch streams. Each read is authorized like a request that does not wait.</summary>
 internal sealed partial class JobEndpoint
 {
+    // A follow-up can stay pending for long, for example behind a spike, and its predecessor must remain readable.
+    private static readonly TimeSpan MaxFollowUpWait = TimeSpan.FromSeconds(2);
+
     private readonly ChangeNotifier _changeNotifier = new(node);
 
     public override Task WatchJob(
@@ -105,7 +108,28 @@ internal sealed partial class JobEndpoint
         var (index, epoch) = (node.Host.AppliedIndex, await node.GetEpochUnixMsAsync(context.CancellationToken));
         var job = await _jobLookup.FindJobAsync(ns, id, epoch, context);
         job?.Revision = index;
+        await WaitForFollowUpAsync(job, context);
         return job;
+    }
+
+    // A finished job names its follow-up, which a later log entry submits. The caller may use that ID at once.
+    private async Task WaitForFollowUpAsync(Job? job, ServerCallContext context)
+    {
+        if (job is not { FollowedBy.Length: > 0 } || !node.IsLeading)
+        {
+            return;
+        }
+
+        var seq = (await _jobLookup.FindRecordAsync(job.Namespace, job.Spec.Id)).Seq;
+        if (IsPending())
+        {
+            using var submit = _changeNotifier.SubscribeToSubmit(job.FollowedBy);
+            await new WaitLoop(node, context).ReadUntilAsync(
+                submit.WaitForChangeAsync, () => Task.FromResult(IsPending()), static isPending => !isPending,
+                MaxFollowUpWait);
+        }
+
+        bool IsPending() => node.Host.Read(engine => engine.History.HasPendingFollowUp(seq));
     }
 
     private async Task<Batch> ReadBatchAsync(string ns, string name, ServerCallContext context)

@@ -154,7 +154,7 @@ class JobInfo:
     """A job at one point in time. ``raw`` has every field of the HTTP API's response.
 
     ``cancelling`` is true if the handler has been asked to stop. ``wait_reason`` says why an unfinished job is waiting.
-    ``followed_by`` is the ID of a finished job's follow-up, which is submitted a moment after the job finishes.
+    ``followed_by`` is the ID of a finished job's follow-up.
 
     For a ready job in an ordered queue, ``behind`` is the ID of the job that is first in line for its key.
     ``pauses`` has the pauses of a waiting job's key and queue. ``held_by_override`` is true if a limit in its key's

@@ -113,7 +113,9 @@ public sealed class JobMetadataTests(OneNode shared)
     {
         using var worker = await OpenAsync("followed");
         var first = await RunAsync(worker, "followed", AckKind.AckSuccess, "", new FollowUp { Type = "next" });
-        Assert.Equal("next", (await WaitForFollowUpAsync(first)).Spec.Type);
+        await Eventually.HoldsAsync(
+            async () => (await _api.GetAsync((await _api.GetAsync(first)).FollowedBy)).Spec.Type == "next",
+            "the follow-up is there");
 
         var last = await RunAsync(worker, "followed", AckKind.AckSuccess, "");
         Assert.Equal("", (await _api.GetAsync(last)).FollowedBy);
@@ -137,8 +139,10 @@ public sealed class JobMetadataTests(OneNode shared)
         Assert.Null((await _api.PutOneAsync(new PutSchedule { Schedule = schedule })).Error);
         var run = await _api.GetAsync((await _api.TriggerAsync("parents", "parents")).Id);
         await AckAsync(worker, AckKind.AckFail, "disk full");
+        await Eventually.HoldsAsync(
+            async () => (await _api.GetAsync(run.Spec.Id)).FollowedBy.Length > 0, "the job is followed");
 
-        var next = await WaitForFollowUpAsync(run.Spec.Id);
+        var next = await _api.GetAsync((await _api.GetAsync(run.Spec.Id)).FollowedBy);
         Assert.Equal(
             new SortedDictionary<string, string>
             {
@@ -191,16 +195,6 @@ public sealed class JobMetadataTests(OneNode shared)
         var worker = await TestWorker.OpenAsync(shared.Node, new Hello { Queues = { queue }, Worker = "w" });
         await worker.SendAsync(new WorkerMessage { Credit = new Credit { Slots = 1 } });
         return worker;
-    }
-
-    // A job names its follow-up when it finishes, and the leader submits the follow-up afterwards.
-    private async Task<Job> WaitForFollowUpAsync(string id)
-    {
-        await Eventually.HoldsAsync(
-            async () => (await _api.GetAsync(id)).FollowedBy.Length > 0, "the job is followed");
-        var next = (await _api.GetAsync(id)).FollowedBy;
-        await Eventually.HoldsAsync(() => shared.Node.HasAsync(next), "the follow-up is there");
-        return await _api.GetAsync(next);
     }
 
     private async Task<string> RunAsync(
