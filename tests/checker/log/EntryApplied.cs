@@ -15,6 +15,9 @@ internal sealed record EntryApplied(
     /// <summary>How far this entry rewound the cluster clock.</summary>
     public long RewindMs { get; init; }
 
+    /// <summary>How far this entry stepped the clock forward after its first command.</summary>
+    public long StepMs { get; init; }
+
     /// <summary>True if the entry was applied at feature level 1.</summary>
     public bool IsAtInitialLevel { get; init; }
 

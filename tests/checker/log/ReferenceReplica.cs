@@ -55,6 +55,7 @@ internal sealed class ReferenceReplica : IDisposable
             ClockRewindCount = entry.Rewinds,
             Callers = entry.Callers,
         };
+        var startMs = Math.Max(ClockMs, entry.ClockMs);
         _engine.Apply(header, entry.Commands, results, _effects);
         var lastSeq = _check.State.LastSeq;
         Check(header, entry.Commands, results);
@@ -82,6 +83,7 @@ internal sealed class ReferenceReplica : IDisposable
             [.. _check.State.Changed.Select(MoveOf)], CountQueues())
         {
             RewindMs = rewindMs,
+            StepMs = entry.Commands.Skip(1).OfType<StepTime>().Any() ? Math.Max(0, ClockMs - startMs) : 0,
             IsAtInitialLevel = _engine.FeatureLevel == FeatureLevels.Initial,
         };
     }

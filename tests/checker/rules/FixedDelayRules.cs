@@ -44,6 +44,7 @@ internal sealed class FixedDelayRules(Counts counts)
 
         // A clock rewind moves a finish time back to the new time.
         schedule.FinishedMs = schedule.FinishedMs > entry.ClockMs ? entry.ClockMs : schedule.FinishedMs;
+        schedule.EarliestFinishMs = Math.Min(schedule.EarliestFinishMs, entry.ClockMs);
 
         // In the entry that changes the definition, runs may still start under the old definition.
         var before = schedule.Seen;
@@ -53,7 +54,11 @@ internal sealed class FixedDelayRules(Counts counts)
             CheckStarts(schedule, seen, entry);
         }
 
-        schedule.FinishedMs = before.Live.Except(seen.Live).Any() ? entry.ClockMs : schedule.FinishedMs;
+        if (before.Live.Except(seen.Live).Any())
+        {
+            (schedule.EarliestFinishMs, schedule.FinishedMs) = (entry.ClockMs - entry.StepMs, entry.ClockMs);
+        }
+
         schedule.Seen = seen;
         var isOverdue = applies && seen is { Live: [], IsPaused: false } && entry.Term == _term && entry.RewindMs == 0
             && (schedule.FinishedMs is null || entry.ClockMs >= schedule.FinishedMs + seen.DelayMs);
@@ -70,9 +75,9 @@ internal sealed class FixedDelayRules(Counts counts)
         {
             if (ended.Schedule == seen.Schedule && ended.Line.RunSeq != 0)
             {
-                var isEarly = before.Live.Length > 0 || ended.Line.FirstFireTimeMs < schedule.FinishedMs + seen.DelayMs;
-                Rule.Hold(
-                    "P16", !isEarly, $"{ended} is less than {seen.DelayMs} ms after the end at {schedule.FinishedMs}.");
+                var endMs = schedule.EarliestFinishMs;
+                var isEarly = before.Live.Length > 0 || ended.Line.FirstFireTimeMs < endMs + seen.DelayMs;
+                Rule.Hold("P16", !isEarly, $"{ended} is less than {seen.DelayMs} ms after the end at {endMs}.");
                 counts.DelayedRuns += schedule.FinishedMs is null ? 0 : 1;
             }
         }
@@ -84,6 +89,9 @@ internal sealed class FixedDelayRules(Counts counts)
 
         /// <summary>When a run last finished; null for never.</summary>
         public long? FinishedMs { get; set; }
+
+        /// <summary>Earlier than <see cref="FinishedMs"/> if that entry also stepped the clock forward.</summary>
+        public long EarliestFinishMs { get; set; } = long.MinValue;
 
         public long OverdueMs { get; set; }
     }

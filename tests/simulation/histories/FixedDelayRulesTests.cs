@@ -29,6 +29,19 @@ public sealed class FixedDelayRulesTests
     public void A_run_before_the_end_of_the_delay_is_detected() =>
         AssertViolation(() => Apply(3_000, Fired(2_999), Seen(8)));
 
+    [Theory]
+    [InlineData(5_000, false)]
+    [InlineData(4_999, true)]
+    public void The_delay_may_start_before_a_clock_step_in_the_same_entry(long fireTimeMs, bool isEarly)
+    {
+        Apply(3_000, Fired(3_000), Seen(8));
+        _rules.Check(new EntryApplied(At: 0, Index: 0, Term: 1, 5_000, Digest: 0, [Seen()], [], []) { StepMs = 1_000 });
+
+        var error = Record.Exception(() => Apply(5_000, Fired(fireTimeMs), Seen(9)));
+
+        Assert.Equal(isEarly ? "P16" : null, (error as PropertyViolationException)?.Property ?? error?.Message);
+    }
+
     [Fact]
     public void A_schedule_that_stops_is_detected_but_an_outage_is_not()
     {
