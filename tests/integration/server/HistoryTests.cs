@@ -384,17 +384,10 @@ public sealed class HistoryTests(OneNode shared)
 
     private static async Task<List<long>> AckAsync(TestWorker worker, int count, AckKind ackKind, string error)
     {
-        var acks = new AckBlock();
-        while (acks.Items.Count < count)
+        var acks = await worker.PrepareAcksAsync(count, ackKind);
+        foreach (var ack in acks.Items)
         {
-            var leases = await worker.LeasesAsync();
-            acks.Items.Add(leases.Leases.Select((lease, i) => new AckItem
-            {
-                JobSeq = lease.JobSeq,
-                FencingToken = TestWorker.TokenOf(leases, i),
-                Kind = ackKind,
-                Error = error.Replace("{0}", $"{lease.JobSeq}", StringComparison.Ordinal),
-            }));
+            ack.Error = error.Replace("{0}", $"{ack.JobSeq}", StringComparison.Ordinal);
         }
 
         await worker.AckAsync(acks);

@@ -91,20 +91,19 @@ internal sealed class TestWorker : IDisposable
     }
 
     /// <summary>Acks each lease of a block individually. Returns the rejected acks.</summary>
-    public Task<IReadOnlyList<RejectedAck>> AckAsync(LeaseBlock leases, AckKind ackKind)
+    public Task<IReadOnlyList<RejectedAck>> AckAsync(LeaseBlock leases, AckKind ackKind) =>
+        AckAsync(new AckBlock { Items = { CreateAckItems(leases, ackKind) } });
+
+    /// <summary>Receives at least this many leases, and returns one unsent block that acks them all.</summary>
+    public async Task<AckBlock> PrepareAcksAsync(int count, AckKind ackKind)
     {
         var ack = new AckBlock();
-        for (var i = 0; i < leases.Leases.Count; i++)
+        while (ack.Items.Count < count)
         {
-            ack.Items.Add(new AckItem
-            {
-                JobSeq = leases.Leases[i].JobSeq,
-                FencingToken = TokenOf(leases, i),
-                Kind = ackKind,
-            });
+            ack.Items.Add(CreateAckItems(await LeasesAsync(), ackKind));
         }
 
-        return AckAsync(ack);
+        return ack;
     }
 
     /// <summary>Sends acks. Returns the rejected acks.</summary>
@@ -144,6 +143,9 @@ internal sealed class TestWorker : IDisposable
     }
 
     public void Dispose() => _call.Dispose();
+
+    private static IEnumerable<AckItem> CreateAckItems(LeaseBlock leases, AckKind ackKind) => leases.Leases.Select(
+        (lease, i) => new AckItem { JobSeq = lease.JobSeq, FencingToken = TokenOf(leases, i), Kind = ackKind });
 
     private Task<bool> MoveNextAsync() => _call.ResponseStream.MoveNext(CancellationToken.None).WaitAsync(Timeout);
 }

@@ -41,19 +41,7 @@ public sealed class FollowUpReadTests(OneNode shared)
     {
         using var worker = await TestWorker.OpenAsync(shared.Node, new Hello { Queues = { queue }, Worker = "w" });
         await worker.SendAsync(new WorkerMessage { Credit = new Credit { Slots = JobCount } });
-        var ack = new AckBlock();
-        while (ack.Items.Count < JobCount)
-        {
-            var block = await worker.LeasesAsync();
-            ack.Items.Add(block.Leases.Select((lease, i) => new AckItem
-            {
-                JobSeq = lease.JobSeq,
-                FencingToken = TestWorker.TokenOf(block, i),
-                Kind = AckKind.AckSuccess,
-            }));
-        }
-
-        Assert.Empty(await worker.AckAsync(ack));
+        Assert.Empty(await worker.AckAsync(await worker.PrepareAcksAsync(JobCount, AckKind.AckSuccess)));
     }
 
     private async Task<Job> ReadAsync(string read, string id)
