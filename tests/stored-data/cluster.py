@@ -9,7 +9,7 @@ import subprocess
 import time
 import urllib.error
 import urllib.request
-from contextlib import ExitStack, suppress
+from contextlib import suppress
 from pathlib import Path
 
 PATIENCE_SECONDS = 180
@@ -37,15 +37,10 @@ def copy(source, target):
     subprocess.run(["cp", "--archive", "--sparse=always", source, target], check=True)
 
 
-def _free_ports(count):
-    with ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
-
-
 class Node:
     def __init__(self, cluster, name):
         self.cluster, self.name, self.process = cluster, name, None
-        self.api, raft, peer, self.http = _free_ports(4)
+        self.api, raft, peer, self.http = (cluster.reserve_port() for _ in range(4))
         self.member = f"{name}=127.0.0.1:{raft}:{peer}"
         self.data, self.log = cluster.directory / name, cluster.directory / f"{name}.log"
 
@@ -85,6 +80,7 @@ class Cluster:
         self.directory, self.secret, self.token, self._processes = directory, directory / "secret", "", []
         self.secret.touch(0o600)
         self.secret.write_text(_SECRET)
+        self._sockets = []
         self.nodes = [Node(self, f"n{number + 1}") for number in range(size)]
         self._environment = {name: value for name, value in os.environ.items() if not name.startswith("SCHED_")}
         self._clock_offset = 0 if now is None else round(now - time.time())
@@ -104,6 +100,15 @@ class Cluster:
         for process in self._processes:
             process.kill()
             process.wait()
+        for each in self._sockets:
+            each.close()
+
+    def reserve_port(self):
+        """Returns a port on which a node can listen, and which the OS gives to nobody else while that node is down."""
+        self._sockets.append(reserved := socket.socket())
+        reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved.bind(("127.0.0.1", 0))
+        return reserved.getsockname()[1]
 
     @property
     def now(self):
