@@ -177,6 +177,14 @@ class Cluster:
         until(lambda: any(self.request(node, "cluster:finalize-upgrade", {}) for node in self.nodes), "finalization")
         until(lambda: self.level > level, "the next level")
 
+    def rewrite_stores(self):
+        revision = int(self.api("cluster:rewrite-stores", {})["revision"])
+
+        def is_done(member):
+            return int(member["applied_index"]) >= revision and "store_rewrite" not in member
+
+        until(lambda: all(map(is_done, self.api("cluster")["members"])), "the rewrite")
+
     def lead(self, node):
         def transfer():
             self.spawn(THIS_BUILD / "schedctl", "cluster", "transfer", node.name).wait()

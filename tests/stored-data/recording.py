@@ -57,6 +57,10 @@ def record(target, build, older=None):
         else:
             state.fill(cluster, "b-")
         crash_and_keep("checkpoint-and-log")
+        if cluster.level >= 3:
+            cluster.rewrite_stores()
+            state.fill(cluster, "d-")
+            crash_and_keep("rewritten")
 
         # A restore ends leases and pauses the cluster, so the release's own restore is the reference.
         for source in sources:

@@ -18,6 +18,7 @@ _VOLATILE = {
 }
 _LATEST_LEVEL = 3
 STEPS_OF_RC1 = {"done": ["download"], "step": "import", "cursor": {"page": 42}}
+_LARGE = {"numbers": list(range(9000))}
 
 
 def timestamp(seconds):
@@ -27,7 +28,7 @@ def timestamp(seconds):
 def take(cluster, queue):
     poll = {"session": str(uuid.uuid4()), "max": 1, "wait": "5s", "session_ttl": "12h"}
     if "/v1/leases/{lease}/state" in _routes(cluster):
-        poll["capabilities"] = ["saved_state"]
+        poll["capabilities"] = ["saved_state", *(["steps"] if cluster.level >= 3 else [])]
     return until(lambda: cluster.api(f"queues/{queue}:poll", poll).get("jobs"), f"a job in {queue}")[0]
 
 
@@ -84,6 +85,17 @@ def fill(cluster, prefix):
     else:
         made = cluster.api("jobs", child | {"id": f"{prefix}child", "parent_lease": lease.removeprefix("leases/")})
         cluster.api(f"{lease}/state", {"number": 1, "step": "children", "state": {}, "wait": {"jobs": [made["id"]]}})
+
+    if cluster.level >= 3:
+        _add_steps(cluster, prefix, start)
+        cluster.api(start("large", payload=_LARGE), {"success": _LARGE})
+        lease = start("interrupted")
+        cluster.api("jobs:cancel", {"ids": [f"{prefix}interrupted"]})
+        cluster.api(lease, {"retry": "Interrupted."})
+        _add_finished_parent(cluster, prefix, start("family", key="kept"))
+        submit([job("erased", "wait", key=f"{prefix}erased", delay="99h")])
+        cluster.api("bulk-operations", {"id": f"{prefix}erasure", "erase": {"key": f"{prefix}erased"}})
+        until(lambda: cluster.api(f"bulk-operations/{prefix}erasure")["state"] == "BULK_DONE", "the erasure")
 
 
 def add_late_job(cluster, name):
@@ -145,7 +157,31 @@ def check_latest_level(cluster, old):
     assert differences(new, read(cluster)) == []
     if "job a-steps" in old:
         assert take(cluster, "a-steps")["saved_state"] == STEPS_OF_RC1
+    if "job a-stepped" in old:
+        steps = cluster.api(f"leases/{take(cluster, 'a-stepped')['lease']}/steps")["steps"]
+        assert [json.loads(step["value"]) for step in steps] == [_LARGE, 42]
     fill(cluster, "new-")
+
+
+def _add_steps(cluster, prefix, start):
+    def save(lease, number, name, state, value=None, **more):
+        step = {"name": name, "state": state} | ({} if value is None else {"value": json.dumps(value)})
+        cluster.api(f"{lease}/steps", {"number": number, "step": step, **more})
+
+    lease = start("stepped")
+    save(lease, 1, "download", "STEP_FINISHED", _LARGE)
+    save(lease, 2, "import", "STEP_STARTED", 42)
+    cluster.api(lease, {"release": True})
+    save(start("sleeping"), 1, "nap", "STEP_FINISHED", sleep="72h")
+    save(start("signalled"), 1, "approval", "STEP_WAITING", signal={"timeout": "72h"})
+    cluster.api(f"jobs/{prefix}signalled:signal", {"name": "early", "value": {"by": "ops"}})
+
+
+def _add_finished_parent(cluster, prefix, lease):
+    group = {"name": "g", "count": 1, "hash_base64": "AQ==", "jobs": [{"type": "child", "queue": f"{prefix}family"}]}
+    cluster.api(f"{lease}/children", group)
+    for _ in ("child", "parent"):
+        cluster.api(f"leases/{take(cluster, f'{prefix}family')['lease']}", {"success": None})
 
 
 def _add_settings(cluster, prefix):
@@ -157,6 +193,8 @@ def _add_settings(cluster, prefix):
         {"name": f"{prefix}rrule", "rrule": f"FREQ=YEARLY;BYMONTH={month};BYDAY=1MO", "job": job},
         {"name": f"{prefix}paused", "cron": f"0 9 * {month} MON", "overlap": "BUFFER_ONE", "job": job},
     ]
+    if cluster.level >= 3:
+        schedules.append({"name": f"{prefix}keyed", "cron": f"0 9 2 {month} *", "job": job | {"key": "kept"}})
     assert "error" not in json.dumps(cluster.api("schedules", {"schedules": schedules}))
     cluster.api("schedules:pause", {"names": [f"{prefix}paused"]})
     tuned = {"limits": {"max_concurrency": 3}, "retention": {"failed": "48h"}, "ordering": "BLOCK"}
