@@ -230,13 +230,18 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
             mkdir -p /var/backups/sched
             schedctl job submit --id wanted --type t --queue mail --due +1h
             schedctl schedule put nightly --cron '0 2 * * *' --type t
+            (umask 077; schedctl token create recovery --role operate > recovery.token)
             schedctl backup {Backup}
             schedctl job delete wanted
             """);
         using var opened = machines[1].Start(open);
         await opened.WaitForOutputAsync("CLUSTER_PAUSED");
 
-        var jobs = await machines[1].RunAsync($"{list}{submit}schedctl job list --queue mail\n{schedules}");
+        var jobs = await machines[1].RunAsync($"""
+            SCHED_TOKEN_FILE=recovery.token {list}{submit}
+            schedctl job list --queue mail
+            SCHED_TOKEN_FILE=recovery.token {schedules}
+            """);
 
         Assert.Contains("wanted", jobs, StringComparison.Ordinal);
     }
