@@ -43,7 +43,7 @@ public sealed class RestoreTests : IDisposable
         Assert.Equal("NO_LEADER", (await restored.SubmitAsync("early"))?.Reason);
         Assert.Equal(0, (await Scrape.OfAsync(restored.Address)).Value("sched_has_leader"));
         old.Process.Kill();
-        await ServesAsync(restored);
+        await restored.ServesAsync();
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class RestoreTests : IDisposable
         await MustRunAsync(node, "backup", Backup);
         node.Process.Kill();
         await RestoreAsync(node);
-        await ServesAsync(node);
+        await node.ServesAsync();
 
         await MustRunAsync(node, "cluster", "resume", "--yes");
 
@@ -106,7 +106,7 @@ public sealed class RestoreTests : IDisposable
 
         Array.ForEach([first, old], static node => node.Process.Kill());
         await RestoreAsync(first);
-        await ServesAsync(first);
+        await first.ServesAsync();
         old.Start(SettingsOf(old));
         await old.Process.LogsAsync(LogEvent.NodeStarted);
 
@@ -123,7 +123,7 @@ public sealed class RestoreTests : IDisposable
         await MustRunAsync(first, "backup", Backup);
         Array.ForEach([first, old], static node => node.Process.Kill());
         await RestoreAsync(first);
-        await ServesAsync(first);
+        await first.ServesAsync();
         var added = await JoinAsync(2);
         await MustRunAsync(first, "cluster", "transfer", added.Name);
 
@@ -146,7 +146,7 @@ public sealed class RestoreTests : IDisposable
         await MustRunAsync(node, "backup", Backup);
         node.Process.Kill();
         await RestoreAsync(node, PretendToHaveWritten101Tb);
-        await ServesAsync(node);
+        await node.ServesAsync();
         await MustRunAsync(node, "cluster", "resume", "--yes");
         using var http = JsonApi.Connect(node);
         var api = new JsonApi(http, secret: null);
@@ -192,7 +192,7 @@ public sealed class RestoreTests : IDisposable
     {
         var node = _cluster[0];
         node.Start("--member", node.Membership, "--bootstrap", "--election-timeout-ms", "50-100");
-        await ServesAsync(node);
+        await node.ServesAsync();
         using var channel = ScheddNode.Open($"http://{node.Peer}", new SocketsHttpHandler());
         var peer = new PeerService.PeerServiceClient(channel);
         for (var round = 1; round <= 200; round++)
@@ -217,7 +217,7 @@ public sealed class RestoreTests : IDisposable
         await MustRunAsync(first, "backup", Backup);
         Array.ForEach(nodes, static node => node.Process.Kill());
         await RestoreAsync(first);
-        await ServesAsync(first);
+        await first.ServesAsync();
         await MustRunAsync(first, "cluster", "resume", "--yes");
 
         first.Start(SettingsOf(first));
@@ -241,12 +241,12 @@ public sealed class RestoreTests : IDisposable
         first.Move();
         first.Start(SettingsOf(first));
         await first.Process.LogsAsync(LogEvent.WaitingToBeAdded);
-        await ServesAsync(nodes[1]);
+        await nodes[1].ServesAsync();
 
         MessageAssert.Has(first.Process.Text, $"schedctl cluster replace n1 {first.Membership}");
         await MustRunAsync(nodes[1], "cluster", "replace", "n1", first.Membership);
 
-        await ServesAsync(first);
+        await first.ServesAsync();
     }
 
     [Fact]
@@ -270,7 +270,7 @@ public sealed class RestoreTests : IDisposable
         node.InjectFault("SCHED_TEST_CLOCK", _cluster.PathOf("clock"));
         var realTime = TimeProvider.System.GetUtcNow().AddHours(2);
         await RestoreAsync(node);
-        await ServesAsync(node);
+        await node.ServesAsync();
 
         await api.MustAsync("POST /v1/jobs", "{'id':'urgent','type':'t','start_deadline':'1h'}");
         await api.MustAsync("POST /v1/jobs", $"{{'id':'aged','type':'t','queue':'aged',{Aged}}}");
@@ -315,21 +315,6 @@ public sealed class RestoreTests : IDisposable
     private static string[] SettingsOf(ScheddNode node) =>
         ["--member", node.Membership, "--election-timeout-ms", "600-1200"];
 
-    private static Task ServesAsync(ScheddNode node) => Eventually.HoldsAsync(
-        async () =>
-        {
-            try
-            {
-                await node.Api.ListQueuesAsync();
-                return true;
-            }
-            catch (RpcException)
-            {
-                return false;
-            }
-        },
-        $"{node.Name} serves");
-
     private static async Task<ProcessResult> RunAsync(ScheddNode node, params string[] words)
     {
         using var program = new RunningProgram(Checkout.Schedctl, words, $"http://{node.Address}");
@@ -345,7 +330,7 @@ public sealed class RestoreTests : IDisposable
     private async Task<ScheddNode> StartFirstAsync()
     {
         _cluster[0].Start([.. SettingsOf(_cluster[0]), "--bootstrap"]);
-        await ServesAsync(_cluster[0]);
+        await _cluster[0].ServesAsync();
         return _cluster[0];
     }
 
@@ -355,7 +340,7 @@ public sealed class RestoreTests : IDisposable
         node.Start(SettingsOf(node));
         await node.Process.LogsAsync(LogEvent.WaitingToBeAdded);
         await MustRunAsync(_cluster[0], "cluster", "add", node.Membership);
-        await ServesAsync(node);
+        await node.ServesAsync();
         return node;
     }
 

@@ -7,6 +7,7 @@ using System.Text.Json.Nodes;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
+using Sched.Tests.Integration.Raft;
 using Sched.Tests.Nodes;
 using Sched.V1;
 using server::Sched.Server.Storage;
@@ -114,6 +115,22 @@ internal sealed class ScheddNode : NodeProcess
             Process.Kill();
         }
     }
+
+    /// <summary>Waits until the node answers requests.</summary>
+    public Task ServesAsync() => Eventually.HoldsAsync(
+        async () =>
+        {
+            try
+            {
+                await Api.ListQueuesAsync();
+                return true;
+            }
+            catch (RpcException)
+            {
+                return false;
+            }
+        },
+        $"{Name} serves");
 
     /// <summary>Submits a job. Returns null if it was accepted, otherwise the rejection.</summary>
     public async Task<Rejection?> SubmitAsync(string id, string queue = "")

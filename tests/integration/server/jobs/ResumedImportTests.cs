@@ -44,6 +44,9 @@ public sealed class ResumedImportTests
                     leader.Start(cluster.Members);
                 }
             });
+
+            // Otherwise, the next kill could leave the cluster without a majority for longer than a lease lasts.
+            await Task.WhenAll(cluster.Nodes.Select(static node => node.ServesAsync()));
         }
 
         await RunWorkerAsync(endpoints, Rows, static () => Task.CompletedTask);
