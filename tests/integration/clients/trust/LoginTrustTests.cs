@@ -7,6 +7,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Trust;
 
 /// <summary><c>schedctl login</c> trusts only the CA that it verified, and only for the login's endpoints.</summary>
+/// <remarks>A login waits five seconds for a site, and these sites share their process with all other tests.</remarks>
+[Collection(nameof(SerialCollection))]
 public sealed class LoginTrustTests : IDisposable
 {
     private const string Bearer = "Bearer secret";

@@ -25,7 +25,10 @@ public sealed class AuthCluster : IAsyncLifetime
         foreach (var node in Nodes.Nodes)
         {
             node.RequireTokens();
-            node.Start([.. Nodes.Members, "--bootstrap", "--secret-file", secret]);
+
+            // The tests do not retry, and a busy machine can pause the leader for over a second.
+            node.Start(
+                [.. Nodes.Members, "--election-timeout-ms", "4000-4600", "--bootstrap", "--secret-file", secret]);
         }
 
         var token = await FirstTokenAsync(Nodes[1]);

@@ -7,16 +7,21 @@ using Xunit;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>A client opens as many worker streams as possible.</summary>
+[Collection(nameof(SerialCollection))]
 public sealed class ManyWorkersTests
 {
     private const int Streams = 10_000;
     private const int MaxStreamsPerClient = 5_000;
+
+    // The maximum, because the streams send no keep-alives.
+    private const int SessionTtlMs = 60_000;
 
     // The number of streams opened at a time on one connection. It is low enough that each can send its hello within
     // the server's five-second timeout, even on a busy machine.
     private const int ConcurrentStreams = 500;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_client_with_ten_thousand_streams_is_limited_while_other_clients_are_served()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -49,7 +54,7 @@ public sealed class ManyWorkersTests
     // Opens many worker streams and sends a hello on each. The streams remain open until their gRPC channel is
     // disposed.
     private static Task<Rejection?[]> EnterAsync(Api api) => Task.WhenAll(Enumerable.Range(0, ConcurrentStreams).Select(
-        _ => TestWorker.Open(api).TryEnterAsync(new Hello { Queues = { "crowd" } })));
+        _ => TestWorker.Open(api).TryEnterAsync(new Hello { Queues = { "crowd" }, TtlMs = SessionTtlMs })));
 
     private static async Task AssertServesAnotherClientAsync(ScheddNode node)
     {
