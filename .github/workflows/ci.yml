@@ -1,4 +1,4 @@
-# What a change must pass. Everything for Linux is in .ci/run, so it runs anywhere.
+# What a change must pass. Everything for Linux is in .ci/run and .ci/long, so it runs anywhere.
 name: ci
 on:
   push: {branches: [main]}
@@ -9,7 +9,7 @@ jobs:
   run:
     strategy:
       fail-fast: false
-      matrix: {part: [quick, simulation, integration, clients, faults]}
+      matrix: {check: [run quick, run simulation, run integration, run clients, run faults, long heavy]}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -18,7 +18,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/run ${{ matrix.part }}
+      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/${{ matrix.check }}
   # The development node, the .NET packages and schedctl on the systems that run no clusters.
   portable:
     strategy:

@@ -9,7 +9,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, demos, proxy, upgrade, releases, chaos-steps, chaos-disks, chaos-cluster, gray, guarantees, sim, black-box, mutants, soak]
+        part: [heavy, tests, demos, proxy, upgrade, releases, chaos-steps, chaos-disks, chaos-cluster, gray, guarantees, sim, black-box, mutants, soak]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:

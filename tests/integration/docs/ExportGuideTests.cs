@@ -10,6 +10,7 @@ namespace Sched.Tests.Integration.Docs;
 public sealed class ExportGuideTests(OneNode node) : IClassFixture<OneNode>
 {
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Each_finished_job_is_exported_once()
     {
         var scripts = DocScript.Of("docs/operate/export.md").Scripts("Set up the export");

@@ -31,6 +31,7 @@ public sealed class GuideExampleTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_Python_examples_succeed()
     {
         PythonPackage.LinkInto(node.Dir);
@@ -39,6 +40,7 @@ public sealed class GuideExampleTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_Node_examples_succeed()
     {
         NodePackage.LinkInto(node.Dir);

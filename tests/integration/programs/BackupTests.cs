@@ -14,6 +14,7 @@ public sealed class BackupTests
     private static readonly string[] Calm = ["--election-timeout-ms", "600-1200"];
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_backup_from_an_idle_follower_includes_the_latest_job()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

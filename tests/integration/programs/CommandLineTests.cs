@@ -11,6 +11,7 @@ namespace Sched.Tests.Integration.Programs;
 public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
 {
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task With_wait_the_exit_code_reflects_the_job_outcome()
     {
         using var worker = node.Start(
@@ -45,6 +46,7 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task An_interrupted_worker_finishes_its_command_and_releases_prefetched_jobs()
     {
         const string Script = "echo at work; until [ -e $0 ]; do sleep 0.05; done; echo finished";
@@ -67,6 +69,7 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_worker_running_as_PID_1_reaps_zombie_processes()
     {
         // The script orphans a child process, then prints the number of zombie processes.
@@ -95,6 +98,7 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_second_interrupt_stops_the_command_and_its_attempt_does_not_count()
     {
         using var worker = node.Start(
@@ -113,6 +117,7 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Cancelling_a_job_terminates_its_command()
     {
         const string Script = "trap 'echo told; exit 1' TERM; echo at work; sleep 600 & wait";
@@ -126,6 +131,7 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_forecast_counts_a_job_in_its_minute_until_it_is_cancelled()
     {
         // No job of another test is due in seven hours, and no daily schedule of another test at half past.
@@ -150,6 +156,7 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_schedule_without_a_timely_success_is_late_until_it_succeeds()
     {
         var put = await node.RunAsync(
@@ -166,6 +173,7 @@ public sealed class CommandLineTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task An_update_changes_the_given_options_and_keeps_the_rest()
     {
         Assert.Equal(0, (await node.RunAsync(

@@ -45,6 +45,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_restore_has_the_state_of_its_time_across_restarts_of_the_node_and_the_backup()
     {
         await FollowAsync("base");
@@ -114,6 +115,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Corruption_in_a_repository_is_reported_and_never_restored()
     {
         await FollowAsync("base");
@@ -164,6 +166,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_corrupt_base_is_replaced_at_startup_and_on_request()
     {
         await FollowAsync("base");
@@ -195,6 +198,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_base_of_a_lower_feature_level_is_followed_by_a_new_base()
     {
         await FollowAsync("base");
@@ -211,6 +215,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_age_is_that_of_the_offsite_copy_which_catches_up_after_an_outage()
     {
         Assert.SkipUnless(InstalledPrograms.Has("rclone"), NoRclone);
@@ -249,6 +254,7 @@ public sealed class ContinuousBackupTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Rclone_lists_uploads_and_deletes_only_the_named_files()
     {
         Assert.SkipUnless(InstalledPrograms.Has("rclone"), NoRclone);

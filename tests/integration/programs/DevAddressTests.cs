@@ -5,6 +5,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Programs;
 
 /// <summary>Which ports of a development node another host can use, with the container image's environment.</summary>
+[Trait("Category", "Heavy")]
 public sealed class DevAddressTests
 {
     private const string AsInImage = "SCHED_DEV_API=0.0.0.0:7070";

@@ -7,6 +7,7 @@ namespace Sched.Tests.Integration.Programs;
 public sealed class DevPortTests
 {
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Nodes_started_concurrently_pick_distinct_ports()
     {
         RunningProgram[] nodes = [.. Enumerable.Range(0, 4).Select(static _ => new RunningProgram(

@@ -18,6 +18,7 @@ public sealed class ForeignClientTests(OneNode node) : IClassFixture<OneNode>
     private static readonly string Packages = Path.Combine(Dir, "node_modules", ".package-lock.json");
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_client_in_Node_submits_leases_keeps_alive_and_acknowledges()
     {
         await RequireNodeAsync();
@@ -44,6 +45,7 @@ public sealed class ForeignClientTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_worker_in_Node_stops_a_job_that_is_cancelled()
     {
         await RequireNodeAsync();

@@ -73,6 +73,7 @@ public sealed class GettingStartedTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_readme_quick_start_runs_a_job_and_creates_a_schedule()
     {
         Assert.SkipUnless(NetworkHosts.ArePossible, "It takes root to give the page ports of its own.");

@@ -54,6 +54,7 @@ public sealed class JobRecoveryTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_dependent_waits_for_the_copy_of_its_dependency_and_a_suspended_job_starts_over()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -102,6 +103,7 @@ public sealed class JobRecoveryTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_parent_is_recovered_without_its_children()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -126,6 +128,7 @@ public sealed class JobRecoveryTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_dependent_of_a_rejected_line_is_rejected_in_a_later_round()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -165,6 +168,7 @@ public sealed class JobRecoveryTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_job_that_was_listed_without_its_payload_is_never_submitted()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -185,6 +189,7 @@ public sealed class JobRecoveryTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_job_is_recovered_only_with_the_settings_that_its_queue_had()
     {
         const string Ordered = "{'retry':{'max_attempts':3,'backoff':'1500ms'},'ordering':'BLOCK'}";
@@ -217,6 +222,7 @@ public sealed class JobRecoveryTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_follow_up_is_not_submitted_without_its_predecessor_result()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

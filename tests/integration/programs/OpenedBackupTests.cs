@@ -10,6 +10,7 @@ namespace Sched.Tests.Integration.Programs;
 public sealed partial class OpenedBackupTests
 {
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task An_opened_backup_requires_a_token_or_the_admin_socket_and_leaves_the_default_ports_free()
     {
         using var cluster = new ScheddCluster(1);

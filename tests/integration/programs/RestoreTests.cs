@@ -172,6 +172,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_node_obeys_no_request_of_another_cluster()
     {
         var node = await StartFirstAsync();

@@ -7,6 +7,7 @@ namespace Sched.Tests.Integration.Recovery;
 public sealed class ProductionClusterTests() : ProductionTest(nodes: 1)
 {
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_check_reports_each_lost_or_changed_object_and_an_undelivered_notification()
     {
         await CheckAsync();

@@ -54,6 +54,7 @@ public sealed class HostileClientTests
 
     // Each request may yet send at least 1 MiB, so together they exceed both of the client's quotas.
     [Theory]
+    [Trait("Category", "Heavy")]
     [InlineData("POST", "/login")]
     [InlineData("GET", "/files/icon.svg")]
     public async Task Too_many_requests_without_a_length_close_the_connection(string verb, string path)
@@ -78,6 +79,7 @@ public sealed class HostileClientTests
     }
 
     [Theory]
+    [Trait("Category", "Heavy")]
     [InlineData("POST /v1/jobs", "content-length: 9\r\n\r\n{", true)]
     [InlineData("POST /v1/jobs", "transfer-encoding: chunked\r\n\r\nzz\r\n", false)]
     [InlineData("POST /login", "content-length: 9\r\n\r\na=", true)]

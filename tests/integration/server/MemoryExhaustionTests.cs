@@ -34,6 +34,7 @@ public sealed class MemoryExhaustionTests
     }.ToByteArray();
 
     [Theory]
+    [Trait("Category", "Heavy")]
     [InlineData("ClusterService/Backup")]
     [InlineData("PeerService/ReadFile")]
     public Task Partial_requests_to_streaming_RPCs_do_not_exhaust_memory(string method) => OutlastsAsync(
@@ -45,6 +46,7 @@ public sealed class MemoryExhaustionTests
 
     // Each hello takes all the namespace's seats, so the streams wait for their turn and are not read meanwhile.
     [Fact]
+    [Trait("Category", "Heavy")]
     public Task Data_on_waiting_worker_streams_does_not_exhaust_memory()
     {
         var hello = WorkerMessage.Parser.ParseFrom(Hello);
@@ -63,6 +65,7 @@ public sealed class MemoryExhaustionTests
 
     // Each request is about 5 KB. Its jobs need 9 MB if they are valid, and 80 MB with 2,000 retry delays.
     [Theory]
+    [Trait("Category", "Heavy")]
     [InlineData(16)]
     [InlineData(2_000)]
     public Task Blocks_that_are_expanded_do_not_exhaust_memory(int delays) =>
@@ -119,6 +122,7 @@ public sealed class MemoryExhaustionTests
 
     // Parsing would allocate about 500 bytes for every two bytes of the request.
     [Theory]
+    [Trait("Category", "Heavy")]
     [InlineData("")]
     [InlineData("0A8080808010")] // A field of length 2^32, which the parser reads as 0.
     public Task Requests_with_a_million_jobs_do_not_exhaust_memory(string prefix) =>
@@ -209,6 +213,7 @@ public sealed class MemoryExhaustionTests
     });
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public Task Unread_responses_to_workers_do_not_exhaust_memory() =>
         OutlastsAsync(connections: 4, static async client =>
     {
@@ -265,6 +270,7 @@ public sealed class MemoryExhaustionTests
 
     // The request is 19 KB. The schedule that it names 1,000 times needs 700 KB as a message.
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Masked_updates_of_a_schedule_with_many_labels_do_not_exhaust_memory()
     {
         using var cluster = new ScheddCluster(1);

@@ -21,6 +21,7 @@ public sealed class OutputTests(OneNode shared)
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public Task Output_is_intact_after_the_leader_is_killed_mid_line() =>
         KillWhilePrintingAsync(jobs: 20, bytes: 300_000, submits: 0);
 

@@ -81,6 +81,7 @@ public sealed class SetupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_join_with_a_wrong_secret_or_a_duplicate_name_is_rejected()
     {
         await SetUpAsync("n1");

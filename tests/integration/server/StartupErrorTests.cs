@@ -32,6 +32,7 @@ public sealed class StartupErrorTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_directory_in_use_and_one_of_another_node_or_cluster_are_rejected()
     {
         using var cluster = await ScheddCluster.StartAsync(2);

@@ -8,6 +8,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>A node stops gracefully on request, and immediately when its disk fails.</summary>
+[Trait("Category", "Heavy")]
 public sealed class StopTests
 {
     private const int Callers = 8;

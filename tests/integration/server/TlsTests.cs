@@ -45,6 +45,7 @@ public sealed class TlsTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_renewed_certificate_is_used_without_a_restart_or_a_failed_call()
     {
         using var cluster = new ScheddCluster(1);
@@ -77,6 +78,7 @@ public sealed class TlsTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_client_certificate_can_replace_an_API_token()
     {
         using var cluster = new ScheddCluster(1);
@@ -153,6 +155,7 @@ public sealed class TlsTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Beyond_loopback_the_API_requires_TLS_or_a_flag_and_peer_ports_require_a_secret()
     {
         using var cluster = new ScheddCluster(1);
@@ -174,6 +177,7 @@ public sealed class TlsTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task After_the_fingerprint_is_confirmed_once_schedctl_trusts_the_nodes()
     {
         using var cluster = new ScheddCluster(1);

@@ -10,6 +10,7 @@ public sealed partial class ConformanceTests
     private const long Unlimited = 1L << 62;
 
     [Theory, MemberData(nameof(Clients)), Trait(Feature, "Finish steps and children in a full namespace")]
+    [Trait("Category", "Heavy")]
     public async Task A_full_namespace_drains_without_using_attempts_while_a_producer_refills_it(string client)
     {
         await SetLimitsAsync(Unlimited, Unlimited);

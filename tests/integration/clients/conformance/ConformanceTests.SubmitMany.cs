@@ -18,6 +18,7 @@ public sealed partial class ConformanceTests
 
     // The clients run concurrently, because each of them waits for its timeout.
     [Fact, Trait(Feature, StopFeature)]
+    [Trait("Category", "Heavy")]
     public async Task A_transient_failure_stops_the_call_and_no_later_job_is_stored()
     {
         const int Unlucky = 1_500;

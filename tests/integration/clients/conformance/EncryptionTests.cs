@@ -20,6 +20,7 @@ public sealed class EncryptionTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Clients_read_each_others_values_and_no_file_log_or_backup_has_them()
     {
         var drivers = Array.ConvertAll(Driver.Clients, _cluster.DriverOf);

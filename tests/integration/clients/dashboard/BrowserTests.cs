@@ -23,6 +23,7 @@ IClassFixture<Browser>
     ];
 
     [Theory]
+    [Trait("Category", "Heavy")]
     [MemberData(nameof(Screens))]
     public async Task A_page_has_no_errors_or_accessibility_violations(string path)
     {
@@ -40,6 +41,7 @@ IClassFixture<Browser>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_long_word_causes_no_horizontal_scrolling()
     {
         var name = string.Concat(Enumerable.Repeat("long_name_", 8));

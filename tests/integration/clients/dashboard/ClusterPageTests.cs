@@ -17,6 +17,7 @@ public sealed class ClusterPageTests : IDisposable
     public void Dispose() => _http.Dispose();
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Without_a_leader_the_dashboard_shows_the_last_state_and_no_buttons()
     {
         using var cluster = new ScheddCluster(3);

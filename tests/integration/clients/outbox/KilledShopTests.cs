@@ -25,6 +25,7 @@ public sealed class KilledShopTests(OneNode node) : IClassFixture<OneNode>, IDis
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_job_runs_once_despite_kills_after_the_commit_and_after_the_submit()
     {
         string id;

@@ -24,6 +24,7 @@ public sealed class OutboxKillTests(PostgreSqlServer server, ITestOutputHelper o
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_cluster_ends_with_exactly_the_committed_operations_in_commit_order()
     {
         var database = new RelayDatabase(await server.CreateDatabaseAsync());

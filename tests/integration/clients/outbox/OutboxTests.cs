@@ -74,6 +74,7 @@ public abstract partial class OutboxTests(OneNode node) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Several_applications_share_the_work_and_each_job_runs_once()
     {
         using var sent = new SentJobs(_queue);

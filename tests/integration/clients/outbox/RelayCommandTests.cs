@@ -112,6 +112,7 @@ public sealed class RelayCommandTests(OneNode node, PostgreSqlServer server)
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_later_delete_keeps_the_cancel_of_a_running_job()
     {
         var database = await InstallAsync();

@@ -188,6 +188,7 @@ public sealed class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_large_document_outlasts_its_dead_job_and_is_deleted_after_thirty_days()
     {
         var text = new string('ж', 300_000);

@@ -17,6 +17,7 @@ public sealed class ScenarioTests
     private static readonly JobFilter Live = new() { States = [JobState.Scheduled, JobState.Ready, JobState.Leased] };
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_scenario_has_the_same_outcome_as_on_real_nodes()
     {
         var onTest = await PlayOnTestAsync();

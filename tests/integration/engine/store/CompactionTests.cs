@@ -58,6 +58,7 @@ public sealed class CompactionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_reader_finds_records_that_are_moved_while_it_reads_the_disk()
     {
         using var store = Stores.Open(_directory.Path);

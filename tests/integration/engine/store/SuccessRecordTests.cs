@@ -69,6 +69,7 @@ public sealed class SuccessRecordTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Successes_take_no_space_after_their_retention_expires()
     {
         const int count = 64;

@@ -18,6 +18,7 @@ public sealed class RandomKillTests(ITestOutputHelper output)
         int.Parse(Environment.GetEnvironmentVariable("SCHED_CHAOS_SECONDS") ?? "15", CultureInfo.InvariantCulture));
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Random_kills_of_three_processes_keep_digests_equal()
     {
         var seed = Random.Shared.Next();

@@ -35,6 +35,7 @@ public sealed class NotificationTests(OneNode node) : IClassFixture<OneNode>, IA
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_test_notification_reports_why_delivery_failed()
     {
         _fakeWebhook.IsUnreachable = true;

@@ -12,6 +12,7 @@ public sealed class BootstrapTokenTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_token_is_installed_once_and_stays_revoked()
     {
         using var cluster = new ScheddCluster(1);

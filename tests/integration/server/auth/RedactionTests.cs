@@ -28,6 +28,7 @@ public sealed class RedactionTests(AuthCluster cluster) : IClassFixture<AuthClus
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_read_only_token_never_sees_the_marker()
     {
         using var shop = cluster.Admin.InNamespace(AuthCluster.Shop);

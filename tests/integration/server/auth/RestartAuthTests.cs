@@ -11,6 +11,7 @@ public sealed class RestartAuthTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_valid_token_and_a_valid_login_never_get_401()
     {
         using var cluster = new ScheddCluster(1) { ServesHttp = true };

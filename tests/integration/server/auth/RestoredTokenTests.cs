@@ -10,6 +10,7 @@ namespace Sched.Tests.Integration.Access;
 public sealed class RestoredTokenTests
 {
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_restore_ends_logins_lists_the_tokens_and_does_not_prolong_them()
     {
         using var cluster = new ScheddCluster(1);

@@ -342,6 +342,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_revoked_token_is_rejected_everywhere_within_five_seconds_also_on_open_streams()
     {
         var secret = await cluster.TokenAsync("leaving", V1.Role.App);
@@ -561,6 +562,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_Sched_Hosting_application_needs_only_the_app_role()
     {
         var secret = await cluster.TokenAsync("shop-program", V1.Role.App);

@@ -61,6 +61,7 @@ public sealed partial class BatchPageTests(OneNode node) : IClassFixture<OneNode
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Cancelling_a_batch_cancels_its_jobs()
     {
         await node.RunAsync("batch", "open", "stopped", "--on-finish", "never");

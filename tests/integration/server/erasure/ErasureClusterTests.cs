@@ -26,6 +26,7 @@ public sealed class ErasureClusterTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task No_read_shows_an_erased_key_despite_a_newLeader_and_a_restart_and_no_log_ever_did()
     {
         await StartAsync();

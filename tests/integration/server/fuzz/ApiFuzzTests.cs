@@ -44,6 +44,7 @@ public sealed class ApiFuzzTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public Task Committed_state_can_be_read() => RunAsync(seed: 1, requests: 1_000);
 
     [Theory, Trait("Category", "Scheduled")]

@@ -22,6 +22,7 @@ public sealed class CallTests(OneNode node) : IDisposable
     public void Dispose() => ((IDisposable)_site).Dispose();
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_HTTP_response_determines_the_job_outcome()
     {
         _site.Prefixes.Add(Site);

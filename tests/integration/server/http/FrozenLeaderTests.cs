@@ -9,6 +9,7 @@ namespace Sched.Tests.Integration.Http;
 /// <summary>
 /// Suspends the leader, like a frozen VM, while twelve callers submit. Its connections stay open but never respond.
 /// </summary>
+[Trait("Category", "Heavy")]
 public sealed class FrozenLeaderTests : ClientCluster
 {
     private const int Callers = 12;

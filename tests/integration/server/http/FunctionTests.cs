@@ -72,6 +72,7 @@ public sealed class FunctionTests : ClientCluster
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Payloads_and_results_are_UTF8_without_escapes()
     {
         await InstallAsync();
@@ -82,6 +83,7 @@ public sealed class FunctionTests : ClientCluster
     }
 
     [Theory]
+    [Trait("Category", "Heavy")]
     [InlineData("python3", 2, "-c", """
         import datetime
         from schedclient import Sched

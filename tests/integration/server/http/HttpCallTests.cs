@@ -41,6 +41,7 @@ public sealed partial class HttpCallTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Every_RPC_returns_the_same_response_over_HTTP_and_gRPC()
     {
         Assert.Equal(Methods.Keys.Order(), HttpExamples.All.Select(static example => example.Call).Order());

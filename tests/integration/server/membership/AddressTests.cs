@@ -10,6 +10,7 @@ public sealed class AddressTests
     private const string Copied = "DUPLICATE_NODE_ID";
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_cluster_recovers_after_all_addresses_change()
     {
         using var cluster = await ScheddCluster.StartAsync(3);
@@ -71,6 +72,7 @@ public sealed class AddressTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_copied_directory_does_not_vote_while_the_original_runs()
     {
         using var cluster = await ScheddCluster.StartAsync(3);
@@ -150,6 +152,7 @@ public sealed class AddressTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_copy_waits_when_its_first_probe_of_the_original_times_out()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

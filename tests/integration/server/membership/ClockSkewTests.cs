@@ -102,6 +102,7 @@ public sealed class ClockSkewTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_cluster_formed_with_wrong_clocks_can_be_rewound()
     {
         Array.ForEach(_cluster.Nodes, static node => Set(node, 30 * Day));

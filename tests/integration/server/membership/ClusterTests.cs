@@ -14,6 +14,7 @@ public sealed class ClusterTests(ThreeNodes shared) : IClassFixture<ThreeNodes>
     private readonly ScheddCluster _cluster = shared.Cluster;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_log_is_not_retained_for_an_unreachable_member_which_rejoins_from_a_checkpoint()
     {
         var leader = await shared.WholeAsync();
@@ -72,6 +73,7 @@ public sealed class ClusterTests(ThreeNodes shared) : IClassFixture<ThreeNodes>
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Without_a_majority_a_node_reports_the_unreachable_members()
     {
         await shared.WholeAsync();

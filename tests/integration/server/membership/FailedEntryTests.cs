@@ -11,6 +11,7 @@ public sealed class FailedEntryTests
     private const string Poison = "poison";
 
     [Theory]
+    [Trait("Category", "Heavy")]
     [InlineData(1)]
     [InlineData(3)]
     public async Task A_request_that_fails_on_all_nodes_is_rejected_and_the_cluster_continues(int size)

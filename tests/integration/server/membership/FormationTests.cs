@@ -12,6 +12,7 @@ public sealed class FormationTests
     private const int CouldNotStart = 1;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_new_cluster_waits_for_all_members_and_agrees_on_one_ID()
     {
         using var cluster = new ScheddCluster(3);

@@ -6,6 +6,7 @@ namespace Sched.Tests.Integration.Server;
 public sealed class KilledLeaderTests
 {
     [Theory]
+    [Trait("Category", "Heavy")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_submit_to_a_follower_completes_soon_after_the_leader_is_killed(bool hasAskedBefore)

@@ -66,6 +66,7 @@ public sealed class PeerAccessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_member_forwards_under_its_own_name_and_loses_access_when_it_is_removed()
     {
         var (node, other) = (await StartFirstAsync(), _cluster[1]);

@@ -93,6 +93,7 @@ public sealed class WaitingNodeTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_single_node_warns_when_it_restarts_with_bootstrap()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

@@ -19,6 +19,7 @@ public sealed partial class AlertRuleTests
     public static TheoryData<string> AlertNames => [.. Alerts.Keys];
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task The_promtool_cases_pass()
     {
         try

@@ -10,6 +10,7 @@ public sealed class ScheduleUndoTests
     private static readonly string[] Often = ["--checkpoint-entries", "40", "--checkpoint-min-interval-ms", "0"];
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_deleted_schedule_can_be_restored_after_a_restart_from_a_checkpoint()
     {
         using var cluster = await ScheddCluster.StartAsync(1, Often);
@@ -108,6 +109,7 @@ public sealed class ScheduleUndoTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_retried_request_returns_the_original_results()
     {
         using var cluster = await ScheddCluster.StartAsync(3);

@@ -74,6 +74,7 @@ public sealed class ChangedByteTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_node_keeps_an_intact_checkpoint_for_its_restart_and_otherwise_keeps_taking_checkpoints()
     {
         await BootstrapAsync();
@@ -106,6 +107,7 @@ public sealed class ChangedByteTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Both_verify_commands_find_a_record_that_an_earlier_version_has_hashed_again()
     {
         WriteBackup(await HideChangeAsync());

@@ -8,6 +8,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>A killed node recovers from its newest checkpoint and the log after it.</summary>
+[Trait("Category", "Heavy")]
 public sealed class CheckpointRestartTests
 {
     private static readonly string[] Often = ["--checkpoint-entries", "40", "--checkpoint-min-interval-ms", "0"];

@@ -16,6 +16,7 @@ public sealed class CorruptBackupTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_backup_of_a_corrupt_file_fails_and_so_do_the_next_ones_until_the_alert_is_cleared()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

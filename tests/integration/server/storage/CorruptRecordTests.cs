@@ -48,6 +48,7 @@ public sealed class CorruptRecordTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_single_node_keeps_serving_and_only_the_corrupt_job_reports_the_corruption()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -68,6 +69,7 @@ public sealed class CorruptRecordTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Every_list_and_export_fails_at_a_corrupt_record_and_can_continue_after_it()
     {
         using var cluster = new ScheddCluster(1) { ServesHttp = true };

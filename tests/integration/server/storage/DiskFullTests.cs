@@ -12,6 +12,7 @@ public sealed class DiskFullTests
     private const int JobsTogether = 50;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_retried_submit_gets_its_original_response_even_if_the_disk_is_full()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

@@ -50,6 +50,7 @@ public sealed class HungDiskTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_leader_with_a_hung_disk_and_no_successor_keeps_its_workers_and_recovers()
     {
         using var cluster = await ScheddCluster.StartAsync(1);
@@ -76,6 +77,7 @@ public sealed class HungDiskTests
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_node_with_a_hung_disk_exits_on_SIGTERM_and_loses_nothing()
     {
         using var cluster = await ScheddCluster.StartAsync(1);

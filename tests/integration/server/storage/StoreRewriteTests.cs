@@ -57,6 +57,7 @@ public sealed class StoreRewriteTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_requested_rewrite_removes_an_erased_key_from_the_store_of_a_single_node()
     {
         _cluster = new ScheddCluster(1);
@@ -83,6 +84,7 @@ public sealed class StoreRewriteTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task No_node_rewrites_while_a_member_is_down_and_that_member_does_after_its_return()
     {
         _cluster = new ScheddCluster(3);
@@ -105,6 +107,7 @@ public sealed class StoreRewriteTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task After_a_request_the_leader_rewrites_last_and_hands_over_first()
     {
         _cluster = new ScheddCluster(3);

@@ -18,6 +18,7 @@ public sealed class StandardServiceTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Health_follows_readiness_without_a_token_until_the_node_stops()
     {
         var health = new Health.HealthClient(_cluster[0].Invoker);

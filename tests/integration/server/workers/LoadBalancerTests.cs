@@ -18,6 +18,7 @@ public sealed class LoadBalancerTests
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Clients_and_workers_work_through_a_follower_until_their_token_is_revoked()
     {
         using var cluster = new ScheddCluster(3);

@@ -97,6 +97,7 @@ public sealed class LivePageTests(DashboardNode node, Browser browser)
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task Typed_input_and_the_login_survive_a_restart_and_an_expired_login_loses_no_input()
     {
         using var cluster = new ScheddCluster(1) { ServesHttp = true };
@@ -133,6 +134,7 @@ public sealed class LivePageTests(DashboardNode node, Browser browser)
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_cancel_and_its_undo_finish_through_a_change_of_leader()
     {
         const int Count = 5_000;

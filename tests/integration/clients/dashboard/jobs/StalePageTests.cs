@@ -33,6 +33,7 @@ public sealed class StalePageTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Heavy")]
     public async Task A_bulk_cancel_is_rejected_if_its_jobs_have_doubled_behind_a_backlog()
     {
         // Only in real time does a count take several requests.
