@@ -77,8 +77,8 @@ internal static class AnyCall
         }
     }
 
-    // Builds a nearly empty request. It is safe to send, because if it is authorized it either fails validation or has
-    // no effect.
+    // Builds a nearly empty request. If it is authorized, it either fails validation or has no effect, except that
+    // RewriteStores has no field that could be invalid.
     private static byte[] RequestOf(MethodDescriptor method, string space)
     {
         if (method.IsClientStreaming)

@@ -25,10 +25,7 @@ public sealed class AuthCluster : IAsyncLifetime
         foreach (var node in Nodes.Nodes)
         {
             node.RequireTokens();
-
-            // The tests do not retry, and a busy machine can pause the leader for over a second.
-            node.Start(
-                [.. Nodes.Members, "--election-timeout-ms", "4000-4600", "--bootstrap", "--secret-file", secret]);
+            node.Start([.. Nodes.Members, "--bootstrap", "--secret-file", secret]);
         }
 
         var token = await FirstTokenAsync(Nodes[1]);

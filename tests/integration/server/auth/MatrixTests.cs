@@ -26,11 +26,14 @@ public sealed partial class MatrixTests(AuthCluster cluster) : IClassFixture<Aut
     [Fact]
     public async Task Each_role_allows_exactly_the_RPCs_that_declare_it()
     {
+        // An administrator's RewriteStores makes the leader hand over some seconds later, which would hit other tests.
+        await using var own = new AuthCluster();
+        await own.InitializeAsync();
         var faults = new List<string>();
         foreach (var (role, contained) in Contained)
         {
-            var secret = await cluster.TokenAsync($"matrix-{role}", role);
-            faults.AddRange(await TryAsync($"{role}", secret, contained, role.IsOfCluster()));
+            var secret = await own.TokenAsync($"matrix-{role}", role);
+            faults.AddRange(await TryAsync(own, $"{role}", secret, contained, role.IsOfCluster()));
         }
 
         Assert.Empty(faults);
@@ -46,7 +49,7 @@ public sealed partial class MatrixTests(AuthCluster cluster) : IClassFixture<Aut
         // The ping token has the same access as the work role. The only difference is the Work stream, which is denied
         // because the test opens it for a queue outside the token's scope.
         Assert.All(
-            await TryAsync("ping", ping.Secret, [Role.Work], isOfCluster: false),
+            await TryAsync(cluster, "ping", ping.Secret, [Role.Work], isOfCluster: false),
             static fault => Assert.EndsWith("Work answers 'PERMISSION_DENIED'", fault, StringComparison.Ordinal));
     }
 
@@ -56,8 +59,8 @@ public sealed partial class MatrixTests(AuthCluster cluster) : IClassFixture<Aut
         using var client = cluster.Connect(await cluster.TokenAsync("person", Role.Operate));
         var (login, link) = (await client.CreateLoginAsync(), await client.CreateLoginAsync(isLink: true));
 
-        Assert.Empty(await TryAsync("login", login.Secret, Contained[Role.Operate], isOfCluster: false));
-        Assert.Empty(await TryAsync("link", link.Secret, [], isOfCluster: false));
+        Assert.Empty(await TryAsync(cluster, "login", login.Secret, Contained[Role.Operate], isOfCluster: false));
+        Assert.Empty(await TryAsync(cluster, "link", link.Secret, [], isOfCluster: false));
     }
 
     [Fact]
@@ -85,7 +88,8 @@ public sealed partial class MatrixTests(AuthCluster cluster) : IClassFixture<Aut
 
     // Calls every RPC on the leader and a follower, in two namespaces. Returns a description of each call that was
     // wrongly allowed or denied.
-    private async Task<List<string>> TryAsync(string who, string secret, Role[] contained, bool isOfCluster)
+    private static async Task<List<string>> TryAsync(
+        AuthCluster cluster, string who, string secret, Role[] contained, bool isOfCluster)
     {
         var leader = await cluster.Nodes.LeaderAsync();
         var follower = cluster.Nodes.Nodes.First(node => node != leader);
