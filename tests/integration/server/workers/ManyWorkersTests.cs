@@ -13,8 +13,8 @@ public sealed class ManyWorkersTests
     private const int Streams = 10_000;
     private const int MaxStreamsPerClient = 5_000;
 
-    // The maximum, because the streams send no keep-alives.
-    private const int SessionTtlMs = 60_000;
+    // The streams send no keep-alives.
+    private const long SessionTtlMs = Engine.Limits.MaxSessionTtlMs;
 
     // The number of streams opened at a time on one connection. It is low enough that each can send its hello within
     // the server's five-second timeout, even on a busy machine.
